@@ -23,8 +23,8 @@ jobs:
         include:
           - name: seeded bugs
             minutes: 350
-            run: benchmarks/mutations/run
-            keep: benchmarks/mutations/README.md
+            run: set -o pipefail; benchmarks/mutations/run | tee seeded-bugs.log
+            keep: seeded-bugs.log
           # shared runners are slow; below this rate a run would be void, not green
           - name: real faults
             minutes: 60

@@ -21,7 +21,7 @@ final class Mutations {
         List<String> wanted = List.of(args).subList(1, args.length);
         List<SeededBug> all = SeededBug.all(root);
         if (wanted.equals(List.of("--table"))) {
-            BugsPage.write(root, all);
+            printTable(all);
             return;
         }
         List<SeededBug> bugs = all.stream()
@@ -47,19 +47,20 @@ final class Mutations {
             }
         }
         OUT.printf("%d bugs, %d killed, in %.0f s%n", bugs.size(), bugs.size() - alive.size(), seconds(start));
-        if (wanted.isEmpty()) {
-            BugsPage.write(root, bugs, "The last run of all: " + bugs.size() + " bugs, " + killed(bugs, alive) + '.');
-        }
         if (!alive.isEmpty()) {
             OUT.println("not killed: " + alive);
             System.exit(1);
         }
     }
 
-    private static String killed(List<SeededBug> bugs, List<String> alive) {
-        return alive.isEmpty()
-                ? "all killed"
-                : bugs.size() - alive.size() + " killed; not killed: " + String.join(", ", alive);
+    private static void printTable(List<SeededBug> bugs) {
+        OUT.println("| bug | rules | what is wrong | killed by |");
+        OUT.println("|---|---|---|---|");
+        for (SeededBug bug : bugs) {
+            String rules = String.join(", ", bug.rules());
+            String test = bug.test().shortName();
+            OUT.printf("| %s | %s | %s | `%s` |%n", bug.id(), rules, bug.bug(), test);
+        }
     }
 
     private static double seconds(long since) {

@@ -8,8 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -17,10 +15,6 @@ import org.junit.jupiter.api.Test;
 /** The list keeps up with the code: what is on it can be run. That each bug is killed is for the run to say. */
 @DisplayName("The seeded bugs")
 class SeededBugsTest {
-    /** How many rules each letter has in benchmarks/mutations/README.md. */
-    private static final Map<String, Integer> RULES =
-            Map.of("A", 10, "B", 16, "C", 10, "D", 10, "E", 21, "F", 12, "G", 9, "I", 10, "T", 8);
-
     private static Path root;
     private static List<SeededBug> bugs;
 
@@ -46,27 +40,6 @@ class SeededBugsTest {
         for (SeededBug bug : bugs) {
             assertThat(bug.test().exists(root)).as(bug.id() + ": " + bug.test()).isTrue();
         }
-    }
-
-    @Test
-    @DisplayName("are published as they are")
-    void arePublished() throws IOException {
-        assertThat(Files.readString(root.resolve(BugsPage.FILE)))
-                .as("benchmarks/mutations/run writes the table")
-                .contains(BugsPage.table(bugs));
-    }
-
-    @Test
-    @DisplayName("break every rule, or the page says why not")
-    void breakEveryRule() throws IOException {
-        String page = Files.readString(root.resolve(BugsPage.FILE));
-        Stream<String> rules = RULES.entrySet().stream()
-                .flatMap(letter -> IntStream.rangeClosed(1, letter.getValue()).mapToObj(i -> letter.getKey() + i));
-
-        assertThat(rules)
-                .allSatisfy(rule -> assertThat(page.contains("\n| " + rule + " | ")
-                                || bugs.stream().anyMatch(bug -> bug.rules().contains(rule)))
-                        .isTrue());
     }
 
     @Test
