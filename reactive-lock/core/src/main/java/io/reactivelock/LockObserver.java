@@ -1,7 +1,11 @@
 package io.reactivelock;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Exceptions;
 
 /**
  * A listener for the events of a {@link LockClient}, for metrics, traces and logs. Register it with
@@ -135,4 +139,78 @@ public interface LockObserver {
      * @param round the size and outcome of the batch
      */
     default void renewalRound(RenewalRound round) {}
+
+    /**
+     * Combines observers. Each event reaches all of them in the given order, even if one throws. The combination throws
+     * afterwards, and the client logs that exception. Several exceptions become suppressed exceptions of a new one.
+     *
+     * @param observers the observers to call
+     * @return {@link #NONE} for no observer, the observer itself for one, and else an observer that calls all
+     */
+    static LockObserver all(LockObserver... observers) {
+        List<LockObserver> all = List.of(observers);
+        return switch (all.size()) {
+            case 0 -> NONE;
+            case 1 -> all.get(0);
+            default -> combined(all);
+        };
+    }
+
+    private static LockObserver combined(List<LockObserver> observers) {
+        return new LockObserver() {
+            @Override
+            public void acquireStarted(Acquire acquire) {
+                callEach(observers, observer -> observer.acquireStarted(acquire));
+            }
+
+            @Override
+            public void acquireQueued(Acquire acquire) {
+                callEach(observers, observer -> observer.acquireQueued(acquire));
+            }
+
+            @Override
+            public void acquireGranted(Acquire acquire, Lease lease, GrantPath path) {
+                callEach(observers, observer -> observer.acquireGranted(acquire, lease, path));
+            }
+
+            @Override
+            public void acquireEnded(Acquire acquire, AcquireEnd end, @Nullable Throwable error) {
+                callEach(observers, observer -> observer.acquireEnded(acquire, end, error));
+            }
+
+            @Override
+            public void leaseReleased(Lease lease, Duration held) {
+                callEach(observers, observer -> observer.leaseReleased(lease, held));
+            }
+
+            @Override
+            public void leaseLost(Lease lease, LeaseLoss loss, Duration held) {
+                callEach(observers, observer -> observer.leaseLost(lease, loss, held));
+            }
+
+            @Override
+            public void leaseDropped(Lease lease) {
+                callEach(observers, observer -> observer.leaseDropped(lease));
+            }
+
+            @Override
+            public void renewalRound(RenewalRound round) {
+                callEach(observers, observer -> observer.renewalRound(round));
+            }
+        };
+    }
+
+    private static void callEach(List<LockObserver> observers, Consumer<LockObserver> event) {
+        List<Throwable> failures = new ArrayList<>();
+        for (LockObserver observer : observers) {
+            try {
+                event.accept(observer);
+            } catch (Throwable failure) { // includes Error, and the checked exceptions that Kotlin can throw
+                failures.add(failure);
+            }
+        }
+        if (!failures.isEmpty()) {
+            throw failures.size() == 1 ? Exceptions.propagate(failures.get(0)) : Exceptions.multiple(failures);
+        }
+    }
 }

@@ -2,6 +2,10 @@ package io.reactivelock.fencing;
 
 import io.reactivelock.FencingToken;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import reactor.core.Exceptions;
 
 /**
  * A listener for the events of a fencing guard, for metrics, traces and logs. Register it with
@@ -48,4 +52,58 @@ public interface FencingGuardObserver {
      * @param failure the error of the call
      */
     default void failed(FencingGuardException failure) {}
+
+    /**
+     * Combines observers. Each event reaches all of them in the given order, even if one throws. The combination throws
+     * afterwards, and the guard logs that exception. Several exceptions become suppressed exceptions of a new one.
+     *
+     * @param observers the observers to call
+     * @return {@link #NONE} for no observer, the observer itself for one, and else an observer that calls all
+     */
+    static FencingGuardObserver all(FencingGuardObserver... observers) {
+        List<FencingGuardObserver> all = List.of(observers);
+        return switch (all.size()) {
+            case 0 -> NONE;
+            case 1 -> all.get(0);
+            default -> combined(all);
+        };
+    }
+
+    private static FencingGuardObserver combined(List<FencingGuardObserver> observers) {
+        return new FencingGuardObserver() {
+            @Override
+            public void advanced(String resource, FencingToken token, Duration took) {
+                callEach(observers, observer -> observer.advanced(resource, token, took));
+            }
+
+            @Override
+            public void refused(StaleTokenException refusal) {
+                callEach(observers, observer -> observer.refused(refusal));
+            }
+
+            @Override
+            public void retried(StaleTokenException refusal) {
+                callEach(observers, observer -> observer.retried(refusal));
+            }
+
+            @Override
+            public void failed(FencingGuardException failure) {
+                callEach(observers, observer -> observer.failed(failure));
+            }
+        };
+    }
+
+    private static void callEach(List<FencingGuardObserver> observers, Consumer<FencingGuardObserver> event) {
+        List<Throwable> failures = new ArrayList<>();
+        for (FencingGuardObserver observer : observers) {
+            try {
+                event.accept(observer);
+            } catch (Throwable failure) { // includes Error, and the checked exceptions that Kotlin can throw
+                failures.add(failure);
+            }
+        }
+        if (!failures.isEmpty()) {
+            throw failures.size() == 1 ? Exceptions.propagate(failures.get(0)) : Exceptions.multiple(failures);
+        }
+    }
 }
