@@ -13,7 +13,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Tracker of this process's leases and waiters, with statistics per lock group. Its memory use is bounded by the number
@@ -37,6 +41,24 @@ final class LockActivity implements LockObserver {
 
     /** The number of waiters for one lock name. */
     record WaitedFor(String name, int count) {}
+
+    /**
+     * Snapshot of the statistics of one group.
+     *
+     * @param busy single attempts that found the lock held, such as skipped jobs
+     */
+    record GroupSummary(
+            String group,
+            long acquired,
+            long busy,
+            long timedOut,
+            long cancelled,
+            long failed,
+            long released,
+            long lost,
+            @Nullable Instant lastAcquired,
+            @Nullable Instant lastBusy,
+            @Nullable Duration lastHeldFor) {}
 
     /**
      * @param clock used only to read the time
@@ -64,7 +86,7 @@ final class LockActivity implements LockObserver {
     }
 
     /** {@return the statistics, sorted by group} */
-    List<GroupActivity.Summary> groups() {
+    List<GroupSummary> groups() {
         return groups.entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
                 .map(each -> each.getValue().summary(each.getKey()))
@@ -137,5 +159,73 @@ final class LockActivity implements LockObserver {
 
     private Instant wallClock() {
         return Instant.ofEpochMilli(clock.now(TimeUnit.MILLISECONDS));
+    }
+
+    /** Statistics of one lock group. For a job, they show its runs and skips here, and the time of the last run. */
+    private static final class GroupActivity {
+        /** All fields are guarded by {@code this}. */
+        private long acquired;
+
+        private long busy;
+        private long timedOut;
+        private long cancelled;
+        private long failed;
+        private long released;
+        private long lost;
+        private @Nullable Instant lastAcquired;
+        private @Nullable Instant lastBusy;
+        private @Nullable Duration lastHeldFor;
+
+        synchronized void acquired(Instant now) {
+            acquired++;
+            lastAcquired = now;
+        }
+
+        synchronized void ended(AcquireEnd end, Instant now) {
+            switch (end) {
+                case BUSY -> {
+                    busy++;
+                    lastBusy = now;
+                }
+                case TIMED_OUT -> timedOut++;
+                case CANCELLED -> cancelled++;
+                case FAILED -> failed++;
+            }
+        }
+
+        synchronized void released(Duration held) {
+            released++;
+            lastHeldFor = held;
+        }
+
+        synchronized void lost(Duration held) {
+            lost++;
+            lastHeldFor = held;
+        }
+
+        synchronized GroupSummary summary(String group) {
+            return new GroupSummary(
+                    group,
+                    acquired,
+                    busy,
+                    timedOut,
+                    cancelled,
+                    failed,
+                    released,
+                    lost,
+                    lastAcquired,
+                    lastBusy,
+                    lastHeldFor);
+        }
+    }
+
+    /** Configuration of the tracker, imported only by the health indicator and the endpoint. */
+    @Configuration(proxyBeanMethods = false)
+    static class Registration {
+        @Bean
+        @ConditionalOnMissingBean
+        LockActivity lockActivity() {
+            return new LockActivity(Schedulers.parallel());
+        }
     }
 }

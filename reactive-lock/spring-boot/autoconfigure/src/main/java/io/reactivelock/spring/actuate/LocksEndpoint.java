@@ -1,20 +1,27 @@
 package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.spring.actuate.LockActivity.GroupSummary;
 import io.reactivelock.spring.actuate.LockActivity.HeldLease;
 import io.reactivelock.spring.actuate.LockActivity.WaitedFor;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.OperationResponseBody;
 import org.springframework.boot.actuate.endpoint.SanitizableData;
 import org.springframework.boot.actuate.endpoint.Sanitizer;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.Selector.Match;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
 /**
  * Actuator endpoint that shows the leases and waiters of this process. It does not query the backend, so locks of other
@@ -43,10 +50,7 @@ final class LocksEndpoint {
 
     /** All leases, waiters and group statistics. */
     record LocksDescriptor(
-            List<LeaseDescriptor> locks,
-            List<WaitingDescriptor> waiting,
-            List<GroupActivity.Summary> groups,
-            int maxWaiters)
+            List<LeaseDescriptor> locks, List<WaitingDescriptor> waiting, List<GroupSummary> groups, int maxWaiters)
             implements OperationResponseBody {}
 
     /** The leases and waiters of one lock name. */
@@ -95,12 +99,8 @@ final class LocksEndpoint {
     }
 
     /** Joins the path segments, because a lock name may contain slashes. */
-    static String name(String... segments) {
-        StringBuilder name = new StringBuilder();
-        for (String segment : segments) {
-            name.append(name.isEmpty() ? "" : "/").append(segment);
-        }
-        return name.toString();
+    private static String name(String... segments) {
+        return Arrays.stream(segments).dropWhile(String::isEmpty).collect(Collectors.joining("/"));
     }
 
     private LeaseDescriptor lease(HeldLease held, boolean shown) {
@@ -115,5 +115,35 @@ final class LocksEndpoint {
 
     private String masked(String name, boolean shown) {
         return String.valueOf(sanitizer.sanitize(new SanitizableData(null, NAME_KEY, name), shown));
+    }
+
+    /** Web extension that masks lock names unless the caller may see them. */
+    @EndpointWebExtension(endpoint = LocksEndpoint.class)
+    static final class WebExtension {
+        private final LocksEndpoint endpoint;
+        private final LocksEndpointProperties properties;
+
+        WebExtension(LocksEndpoint endpoint, LocksEndpointProperties properties) {
+            this.endpoint = endpoint;
+            this.properties = properties;
+        }
+
+        @ReadOperation
+        LocksDescriptor locks(SecurityContext caller) {
+            return endpoint.locks(isShownTo(caller));
+        }
+
+        @ReadOperation
+        WebEndpointResponse<LockDescriptor> lock(
+                SecurityContext caller, @Selector(match = Match.ALL_REMAINING) String... name) {
+            LockDescriptor lock = endpoint.lock(name(name), isShownTo(caller));
+            return lock == null
+                    ? new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND)
+                    : new WebEndpointResponse<>(lock, WebEndpointResponse.STATUS_OK);
+        }
+
+        private boolean isShownTo(SecurityContext caller) {
+            return properties.showValues().isShown(caller, Set.copyOf(properties.roles()));
+        }
     }
 }

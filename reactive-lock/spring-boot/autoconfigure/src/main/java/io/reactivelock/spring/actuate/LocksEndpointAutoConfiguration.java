@@ -22,7 +22,7 @@ import org.springframework.context.annotation.Import;
 @ConditionalOnAvailableEndpoint(LocksEndpoint.class)
 @ConditionalOnSingleCandidate(LockClient.class)
 @EnableConfigurationProperties(LocksEndpointProperties.class)
-@Import(LockActivityConfiguration.class)
+@Import(LockActivity.Registration.class)
 final class LocksEndpointAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
@@ -39,7 +39,7 @@ final class LocksEndpointAutoConfiguration {
     @ConditionalOnMissingBean
     @ConditionalOnBean(LocksEndpoint.class)
     @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
-    LocksEndpointWebExtension locksEndpointWebExtension(LocksEndpoint endpoint, LocksEndpointProperties properties) {
-        return new LocksEndpointWebExtension(endpoint, properties);
+    LocksEndpoint.WebExtension locksEndpointWebExtension(LocksEndpoint endpoint, LocksEndpointProperties properties) {
+        return new LocksEndpoint.WebExtension(endpoint, properties);
     }
 }

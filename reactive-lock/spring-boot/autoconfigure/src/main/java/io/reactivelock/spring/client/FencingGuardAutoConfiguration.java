@@ -31,8 +31,8 @@ import reactor.core.publisher.Mono;
 @ConditionalOnBooleanProperty(name = "reactive-lock.fencing.enabled", matchIfMissing = true)
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
-@Import(DatabaseInitializationOrder.class)
-@ImportRuntimeHints(FenceSchemaHints.class)
+@Import(StartUp.DatabaseInitializationOrder.class)
+@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 public final class FencingGuardAutoConfiguration {
     FencingGuardAutoConfiguration() {}
 
@@ -58,8 +58,8 @@ public final class FencingGuardAutoConfiguration {
             ConnectionFactory pool, FencingGuardProperties properties, ObjectProvider<FencingGuardObserver> observers) {
         FencingGuardOptions options = properties
                 .options()
-                .observer(CombinedGuardObserver.of(observers.orderedStream().toList()));
-        return R2dbcFencingGuard.create(NotPostgresException.requirePostgres("the fencing guard", pool), options);
+                .observer(FencingGuardObserver.all(observers.orderedStream().toArray(FencingGuardObserver[]::new)));
+        return R2dbcFencingGuard.create(PostgresSchema.requirePostgres("the fencing guard", pool), options);
     }
 
     @Bean

@@ -3,12 +3,16 @@ package io.reactivelock.spring.client;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import java.util.Set;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.sql.init.dependency.AbstractBeansOfTypeDatabaseInitializerDetector;
+import org.springframework.boot.sql.init.dependency.AbstractBeansOfTypeDependsOnDatabaseInitializationDetector;
+import org.springframework.core.Ordered;
 import reactor.core.publisher.Mono;
 
 /**
  * Initializer that creates the guard's schema and enforces fencing on tables, as configured. It runs after the
- * application's schema is created and before the guard; see {@link FencingGuardSchemaInitializerDetector}.
+ * application's schema is created and before the guard; see {@link Detector}.
  */
 final class FencingGuardSchemaInitializer implements InitializingBean {
     private final ConnectionFactory pool;
@@ -20,7 +24,7 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
         this.properties = properties;
         // The general setting is ignored if the database is not PostgreSQL.
         this.create = properties.initializeSchema() == null
-                ? all == InitializeSchema.ALWAYS && NotPostgresException.isPostgres(pool)
+                ? all == InitializeSchema.ALWAYS && PostgresSchema.isPostgres(pool)
                 : properties.initializeSchema() == InitializeSchema.ALWAYS;
     }
 
@@ -31,7 +35,7 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
         }
         // No observers: they count only the application's own work.
         R2dbcFencingGuard guard = R2dbcFencingGuard.create(
-                NotPostgresException.requirePostgres("the fencing guard", pool), properties.options());
+                PostgresSchema.requirePostgres("the fencing guard", pool), properties.options());
         Mono<Void> work = create ? guard.createSchema() : Mono.empty();
         for (var row : properties.enforce().entrySet()) {
             work = work.then(enforced(guard, row.getKey(), row.getValue()));
@@ -51,6 +55,30 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
     private static boolean isOfThisTable(Throwable error) {
         return error instanceof FencingGuardException failure
                 && failure.kind() == FencingGuardException.Kind.PERMANENT
-                && !GuardSchema.isMissing(failure);
+                && !PostgresSchema.GUARD.isMissing(failure);
+    }
+
+    /**
+     * Detector that runs the guard's initializer last. The enforced tables exist by then, and migration tools have seen
+     * the database unchanged.
+     */
+    static final class Detector extends AbstractBeansOfTypeDatabaseInitializerDetector {
+        @Override
+        protected Set<Class<?>> getDatabaseInitializerBeanTypes() {
+            return Set.of(FencingGuardSchemaInitializer.class);
+        }
+
+        @Override
+        public int getOrder() {
+            return Ordered.LOWEST_PRECEDENCE;
+        }
+    }
+
+    /** Detector that delays the guard until the database is initialized. */
+    static final class GuardDetector extends AbstractBeansOfTypeDependsOnDatabaseInitializationDetector {
+        @Override
+        protected Set<Class<?>> getDependsOnDatabaseInitializationBeanTypes() {
+            return Set.of(R2dbcFencingGuard.class);
+        }
     }
 }

@@ -30,8 +30,7 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
     GuardIfUsed(ConfigurableListableBeanFactory beans, ConnectionFactory pool, FencingGuardProperties properties) {
         this.beans = beans;
         // No observers: they would count a missing schema as a failure.
-        this.probe =
-                NotPostgresException.isPostgres(pool) ? R2dbcFencingGuard.create(pool, properties.options()) : null;
+        this.probe = PostgresSchema.isPostgres(pool) ? R2dbcFencingGuard.create(pool, properties.options()) : null;
     }
 
     @Override
@@ -51,7 +50,7 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
 
     private Mono<FencingGuard> asked(R2dbcFencingGuard guard) {
         boolean isFinal = hasStarted;
-        return GuardSchema.exists(guard)
+        return PostgresSchema.existsForGuard(guard)
                 .onErrorMap(FencingGuardException.class, GuardIfUsed::undecided)
                 .doOnNext(exists -> hasNoSchema = isFinal && !exists)
                 .filter(exists -> exists)

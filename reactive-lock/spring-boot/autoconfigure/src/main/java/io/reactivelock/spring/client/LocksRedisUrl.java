@@ -38,7 +38,7 @@ final class LocksRedisUrl {
     }
 
     /**
-     * @throws UnsuitableRedisException if the URL is invalid; it omits the password, and any cause that might contain
+     * @throws StartupException if the URL is invalid; it omits the password, and any cause that might contain
      *     it
      */
     static RedisURI parse(String url) {
@@ -56,8 +56,8 @@ final class LocksRedisUrl {
         return uri;
     }
 
-    private static UnsuitableRedisException invalid(String url) {
-        return new UnsuitableRedisException(
+    private static StartupException invalid(String url) {
+        return new StartupException(
                 "Invalid value '" + withoutPassword(url) + "' for configuration property '" + PROPERTY
                         + "': it is not a Redis URI.",
                 "Use a URI such as redis://localhost:6379, rediss://user:password@localhost:6379/0 or"

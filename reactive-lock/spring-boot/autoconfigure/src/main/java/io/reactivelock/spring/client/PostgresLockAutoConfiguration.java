@@ -31,8 +31,8 @@ import org.springframework.context.annotation.ImportRuntimeHints;
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties({PostgresLockProperties.class, ReactiveLockProperties.class})
-@Import(DatabaseInitializationOrder.class)
-@ImportRuntimeHints(LockScriptHints.class)
+@Import(StartUp.DatabaseInitializationOrder.class)
+@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 public final class PostgresLockAutoConfiguration {
     PostgresLockAutoConfiguration() {}
 
@@ -42,7 +42,7 @@ public final class PostgresLockAutoConfiguration {
     PostgresLockBackend lockBackend(
             ConnectionFactory pool, PostgresLockProperties properties, ReactiveLockProperties all) {
         PostgresLockBackend backend = properties.configured(
-                PostgresLockBackend.create(NotPostgresException.requirePostgres("the lock backend", pool)));
+                PostgresLockBackend.create(PostgresSchema.requirePostgres("the lock backend", pool)));
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
             StartUp.await(backend.createSchema()
                     .onErrorMap(LockBackendException.class, PostgresLockAutoConfiguration::whileCreatingTheSchema));
@@ -50,7 +50,7 @@ public final class PostgresLockAutoConfiguration {
         return backend;
     }
 
-    /** Adds the prefix by which {@link SchemaFailure} recognises a failed schema creation. */
+    /** Adds the prefix by which {@link PostgresSchema} recognises a failed schema creation. */
     private static LockBackendException whileCreatingTheSchema(LockBackendException failure) {
         return new LockBackendException(
                 "", failure.kind(), "createSchema: " + failure.getMessage(), failure.getCause());

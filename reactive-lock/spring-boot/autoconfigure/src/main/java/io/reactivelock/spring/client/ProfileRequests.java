@@ -5,11 +5,19 @@ import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.client.ReactiveLockProperties.Terms;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.env.Environment;
 
 /**
  * Builder of one profile's request. {@link LockRequest} validates each value against the others, so the values are set
@@ -31,7 +39,8 @@ final class ProfileRequests {
         this.defaults = defaults;
     }
 
-    static LockProfiles profiles(ReactiveLockProperties properties) {
+    static LockProfiles profiles(ReactiveLockProperties properties, Environment environment) {
+        TermKeys.requireKnown(environment);
         Terms defaults = properties.defaults();
         LockRequest common = new ProfileRequests(DEFAULTS, defaults, defaults).request();
         Map<String, LockRequest> profiles = new LinkedHashMap<>();
@@ -104,5 +113,43 @@ final class ProfileRequests {
     private <V> @Nullable V value(Function<Terms, @Nullable V> reader) {
         V value = reader.apply(own);
         return value == null ? reader.apply(defaults) : value;
+    }
+
+    /** Check for unknown keys in the defaults and profiles. A misspelt key would otherwise be silently ignored. */
+    static final class TermKeys {
+        static final List<String> ALL = List.of(
+                "lease-time", "wait-time", "max-hold", "hold-at-least", "renewal", "renewal-interval", "drift-margin");
+
+        private static final Set<String> KNOWN =
+                ALL.stream().map(TermKeys::uniform).collect(Collectors.toSet());
+        private static final ResolvableType KEYS =
+                ResolvableType.forClassWithGenerics(Map.class, String.class, Object.class);
+        private static final ResolvableType PROFILES =
+                ResolvableType.forClassWithGenerics(Map.class, ResolvableType.forClass(String.class), KEYS);
+
+        private TermKeys() {}
+
+        static void requireKnown(Environment environment) {
+            Binder binder = Binder.get(environment);
+            binder.bind("reactive-lock.defaults", Bindable.<Map<String, Object>>of(KEYS))
+                    .ifBound(keys -> requireKnown("reactive-lock.defaults.", keys));
+            binder.bind("reactive-lock.profiles", Bindable.<Map<String, Map<String, Object>>>of(PROFILES))
+                    .ifBound(profiles -> profiles.forEach(
+                            (profile, keys) -> requireKnown("reactive-lock.profiles." + profile + '.', keys)));
+        }
+
+        private static void requireKnown(String prefix, Map<String, Object> keys) {
+            keys.forEach((key, value) -> {
+                if (!KNOWN.contains(uniform(key))) {
+                    throw new InvalidConfigurationPropertyValueException(
+                            prefix + key, value, "Unknown key. Use one of " + String.join(", ", ALL) + ".");
+                }
+            });
+        }
+
+        /** Normalises a key as Boot does: {@code leaseTime}, {@code lease-time} and {@code LEASETIME} are equal. */
+        private static String uniform(String key) {
+            return key.replaceAll("[^A-Za-z0-9]", "").toLowerCase(Locale.ROOT);
+        }
     }
 }

@@ -9,7 +9,12 @@ import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockClientCustomizer;
 import io.reactivelock.spring.LockProfiles;
+import io.reactivelock.spring.client.StartUp.LockWarmUp;
+import io.reactivelock.spring.client.StartUp.SchemaCheck;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -29,7 +34,7 @@ import org.springframework.core.env.Environment;
  * lifecycle, so locks keep working while the context is paused.
  */
 @AutoConfiguration(after = {PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class})
-@Conditional(ValidSwitches.class)
+@Conditional(PropertyRule.ValidSwitches.class)
 @ConditionalOnClass(LockClient.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(ReactiveLockProperties.class)
@@ -39,8 +44,7 @@ public final class ReactiveLockAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     LockProfiles lockProfiles(ReactiveLockProperties properties, Environment environment) {
-        TermKeys.requireKnown(environment);
-        return ProfileRequests.profiles(properties);
+        return ProfileRequests.profiles(properties, environment);
     }
 
     @Bean(destroyMethod = "close")
@@ -51,8 +55,10 @@ public final class ReactiveLockAutoConfiguration {
             ReactiveLockProperties properties,
             ObjectProvider<LockObserver> observers,
             ObjectProvider<LockClientCustomizer> customizers) {
-        LockClientOptions options = ClientOptionsMapper.options(properties.client())
-                .observer(CombinedLockObserver.of(observers.orderedStream().toList()));
+        LockClientOptions options = properties
+                .client()
+                .options()
+                .observer(LockObserver.all(observers.orderedStream().toArray(LockObserver[]::new)));
         return customized(
                 LockClient.create(backend, options), customizers.orderedStream().toList());
     }
@@ -76,7 +82,7 @@ public final class ReactiveLockAutoConfiguration {
     static class GuardSchemaCheck {
         @Bean
         SchemaCheck<R2dbcFencingGuard> guardSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return new SchemaCheck<>(beans, R2dbcFencingGuard.class, GuardSchema::require);
+            return new SchemaCheck<>(beans, R2dbcFencingGuard.class, PostgresSchema::requireForGuard);
         }
     }
 
@@ -85,7 +91,7 @@ public final class ReactiveLockAutoConfiguration {
     static class LockSchemaCheck {
         @Bean
         SchemaCheck<PostgresLockBackend> lockSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return new SchemaCheck<>(beans, PostgresLockBackend.class, LockSchema::require);
+            return new SchemaCheck<>(beans, PostgresLockBackend.class, PostgresSchema::requireForLocks);
         }
     }
 
@@ -94,5 +100,19 @@ public final class ReactiveLockAutoConfiguration {
     @ConditionalOnSingleCandidate(LockClient.class)
     LockWarmUp lockWarmUp(LockClient client, ReactiveLockProperties properties) {
         return new LockWarmUp(client, properties.warmUp(), properties.warmUpTimeout());
+    }
+
+    /**
+     * Native image hints for the Lua scripts and the SQL. The jars list these resources too, but in a fixed metadata
+     * format. Spring writes these hints in the format of the builder in use.
+     */
+    static final class ScriptHints implements RuntimeHintsRegistrar {
+        @Override
+        public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
+            hints.resources()
+                    .registerPattern("io/reactivelock/redis/*.lua")
+                    .registerPattern(PostgresSchema.LOCKS.script())
+                    .registerPattern(PostgresSchema.GUARD.script());
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import io.reactivelock.LockClientOptions;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +99,41 @@ record ReactiveLockProperties(
             @DefaultValue("100") Integer localHandOffLeases,
             @DefaultValue("50ms") Duration localHandOffTime,
             @DefaultValue("5s") Duration disposeTimeout,
-            @DefaultValue("true") Boolean suspendDetection) {}
+            @DefaultValue("true") Boolean suspendDetection) {
+        private static final String PREFIX = "reactive-lock.client.";
+
+        LockClientOptions options() {
+            LockClientOptions options = withWaiting(withHandOff(withBackOff(LockClientOptions.defaults())));
+            return suspendDetection ? options : options.withoutSuspendDetection();
+        }
+
+        /** Applies both bounds. If they conflict, the exception names the property that the application set. */
+        private LockClientOptions withBackOff(LockClientOptions defaults) {
+            boolean isMinSet = !minBackOff.equals(defaults.minBackOff());
+            return PropertyRule.apply(
+                    PREFIX + (isMinSet ? "min-back-off" : "max-back-off"),
+                    isMinSet ? minBackOff : maxBackOff,
+                    () -> defaults.backOff(minBackOff, maxBackOff));
+        }
+
+        private LockClientOptions withHandOff(LockClientOptions options) {
+            LockClientOptions leases = PropertyRule.apply(
+                    PREFIX + "local-hand-off-leases",
+                    localHandOffLeases,
+                    () -> options.localHandOff(localHandOffLeases, options.localHandOffTime()));
+            return PropertyRule.apply(
+                    PREFIX + "local-hand-off-time",
+                    localHandOffTime,
+                    () -> leases.localHandOff(localHandOffLeases, localHandOffTime));
+        }
+
+        private LockClientOptions withWaiting(LockClientOptions options) {
+            LockClientOptions waiters =
+                    PropertyRule.apply(PREFIX + "max-waiters", maxWaiters, () -> options.maxWaiters(maxWaiters));
+            return PropertyRule.apply(
+                    PREFIX + "dispose-timeout", disposeTimeout, () -> waiters.disposeTimeout(disposeTimeout));
+        }
+    }
 
     /**
      * Settings of a lock.

@@ -37,7 +37,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties(ReactiveLockProperties.class)
-@ImportRuntimeHints(LockScriptHints.class)
+@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 public final class RedisLockAutoConfiguration {
     RedisLockAutoConfiguration() {}
 
@@ -82,7 +82,7 @@ public final class RedisLockAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @Conditional({LocksRedisUrl.IsUnset.class, RedisLockAutoConfiguration.HasRedis.class})
     @ConditionalOnClass({DataRedisConnectionDetails.class, LettuceConnectionFactory.class})
-    @ImportRuntimeHints(LettuceClients.Hints.class)
+    @ImportRuntimeHints(LockRedisClient.Hints.class)
     static class ByApplicationRedis {
         @Bean(destroyMethod = "close")
         LockRedisClient lockRedisClient(
@@ -91,7 +91,7 @@ public final class RedisLockAutoConfiguration {
                 ObjectProvider<DataRedisConnectionDetails> details,
                 ObjectProvider<DataRedisProperties> properties,
                 ObjectProvider<ClientResources> resources) {
-            BootRedisSettings settings = BootRedisSettings.of(
+            ApplicationRedis.BootSettings settings = ApplicationRedis.BootSettings.of(
                     // Without Boot's auto-configuration, only the connection factory has the address.
                     details.getIfAvailable(() -> new DataRedisConnectionDetails() {}),
                     properties.getIfAvailable(DataRedisProperties::new),

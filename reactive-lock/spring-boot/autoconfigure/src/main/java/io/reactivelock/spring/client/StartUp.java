@@ -1,8 +1,27 @@
 package io.reactivelock.spring.client;
 
+import io.reactivelock.LockClient;
+import io.reactivelock.spring.client.ReactiveLockProperties.WarmUp;
+import java.time.Duration;
+import java.util.function.Function;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.Ordered;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
-/** The only class here that blocks. It does so on the startup thread, like Boot's own initializers. */
+/**
+ * The steps of startup that wait for a server, and their order. This is the only class here that blocks. It does so on
+ * the startup thread, like Boot's own initializers.
+ */
 final class StartUp {
     private StartUp() {}
 
@@ -13,4 +32,84 @@ final class StartUp {
     static void await(Mono<Void> work) {
         work.block();
     }
+
+    /**
+     * Runner that connects to the backend before the application's own runners start and before it reports ready. On a
+     * busy machine, connecting would use up much of the first acquire's wait time.
+     */
+    static final class LockWarmUp implements ApplicationRunner, Ordered {
+        private static final Logger LOG = Loggers.getLogger(LockWarmUp.class);
+
+        private final LockClient client;
+        private final WarmUp warmUp;
+        private final Duration timeout;
+
+        LockWarmUp(LockClient client, WarmUp warmUp, Duration timeout) {
+            this.client = client;
+            this.warmUp = warmUp;
+            this.timeout = timeout;
+        }
+
+        @Override
+        public int getOrder() {
+            return Ordered.HIGHEST_PRECEDENCE + 1_000;
+        }
+
+        @Override
+        public void run(ApplicationArguments arguments) {
+            if (warmUp != WarmUp.OFF) {
+                await(connected());
+            }
+        }
+
+        private Mono<Void> connected() {
+            Mono<Void> late = Mono.error(() -> StartupException.unreachable("no connection within " + timeout, null));
+            return client.connect()
+                    .timeout(timeout, late)
+                    .onErrorMap(e -> e instanceof StartupException
+                            ? e
+                            : StartupException.unreachable(String.valueOf(e.getMessage()), e))
+                    .onErrorResume(e -> warmUp == WarmUp.REQUIRED ? Mono.error(e) : warned(e));
+        }
+
+        private static Mono<Void> warned(Throwable error) {
+            // No stack trace: the message contains the reason.
+            return Mono.fromRunnable(() -> LOG.warn(error.getMessage() + "; the first acquire tries again"));
+        }
+    }
+
+    /**
+     * Check that fails startup if the application uses a schema that the database lacks, because every call would fail.
+     * It runs at the end of startup, because the application's runners and listeners may create the schema.
+     */
+    static final class SchemaCheck<T> {
+        private final ConfigurableListableBeanFactory beans;
+        private final Class<T> type;
+        private final Function<T, Mono<Void>> check;
+
+        /**
+         * @param type the type of the beans that need the schema; lazy beans that were never created are skipped
+         * @param check fails if the schema is missing
+         */
+        SchemaCheck(ConfigurableListableBeanFactory beans, Class<T> type, Function<T, Mono<Void>> check) {
+            this.beans = beans;
+            this.type = type;
+            this.check = check;
+        }
+
+        @EventListener(ApplicationReadyEvent.class)
+        void check() {
+            for (String name : beans.getBeanNamesForType(type, false, false)) {
+                if (beans.containsSingleton(name)) {
+                    await(check.apply(beans.getBean(name, type)));
+                }
+            }
+        }
+    }
+
+    /** Configuration that creates database initializers before the beans that depend on them. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(DatabaseInitializationDependencyConfigurer.class)
+    @Import(DatabaseInitializationDependencyConfigurer.class)
+    static class DatabaseInitializationOrder {}
 }

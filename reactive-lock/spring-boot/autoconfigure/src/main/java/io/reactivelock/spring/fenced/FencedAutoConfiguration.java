@@ -3,6 +3,7 @@ package io.reactivelock.spring.fenced;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -57,8 +58,8 @@ public final class FencedAutoConfiguration {
     static class Repositories {
         @Bean
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static FencedRepositories fencedRepositories() {
-            return new FencedRepositories();
+        static FencedRepositories fencedRepositories(ConfigurableListableBeanFactory beans) {
+            return new FencedRepositories(beans);
         }
     }
 }

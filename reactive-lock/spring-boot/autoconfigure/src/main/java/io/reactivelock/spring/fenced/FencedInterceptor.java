@@ -1,21 +1,44 @@
 package io.reactivelock.spring.fenced;
 
+import io.r2dbc.spi.Connection;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.transaction.ReactiveTransaction;
+import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
-/** Interceptor that fences the write methods of a repository. */
+/**
+ * Interceptor that fences the write methods of a repository. It checks the tokens and then writes, in the current
+ * Spring transaction or a new one.
+ */
 final class FencedInterceptor implements MethodInterceptor {
-    private final FencedMethods methods;
-    private final FencedWrites writes;
+    private final Map<Method, FencedMethod> methods;
+    private final DatabaseClient client;
+    private final R2dbcFencingGuard guard;
+    private final TransactionalOperator transaction;
 
-    FencedInterceptor(FencedMethods methods, FencedWrites writes) {
+    FencedInterceptor(
+            Map<Method, FencedMethod> methods,
+            DatabaseClient client,
+            R2dbcFencingGuard guard,
+            ReactiveTransactionManager transactions) {
         this.methods = methods;
-        this.writes = writes;
+        this.client = client;
+        this.guard = guard;
+        this.transaction = TransactionalOperator.create(new UncancelledBegin(transactions));
     }
 
     @Override
@@ -48,9 +71,76 @@ final class FencedInterceptor implements MethodInterceptor {
         }
     }
 
+    /** A call without tokens has nothing to write, so it needs no transaction. */
     private Publisher<?> fenced(FencedMethod method, @Nullable Object[] arguments, Publisher<?> write) {
-        return method.result().isMany()
-                ? writes.<Object>many(context -> method.tokens(context, arguments), write)
-                : writes.<Object>one(context -> method.tokens(context, arguments), write);
+        if (method.result().isMany()) {
+            return Flux.deferContextual(context -> {
+                Flux<Object> unfenced = Flux.from(write);
+                Map<String, FencingToken> tokens = method.tokens(context, arguments);
+                return tokens.isEmpty()
+                        ? unfenced
+                        : transaction.transactional(check(tokens).thenMany(unfenced));
+            });
+        }
+        return Mono.deferContextual(context -> {
+            Mono<Object> unfenced = Mono.fromDirect(write);
+            Map<String, FencingToken> tokens = method.tokens(context, arguments);
+            return tokens.isEmpty()
+                    ? unfenced
+                    : transaction.transactional(check(tokens).then(unfenced));
+        });
+    }
+
+    private Mono<Void> check(Map<String, FencingToken> tokens) {
+        return client.inConnection(connection -> check(connection, tokens));
+    }
+
+    private Mono<Void> check(Connection connection, Map<String, FencingToken> tokens) {
+        if (tokens.size() > 1) {
+            return guard.check(connection, tokens);
+        }
+        Map.Entry<String, FencingToken> only = tokens.entrySet().iterator().next();
+        return guard.check(connection, only.getKey(), only.getValue());
+    }
+
+    /**
+     * Transaction manager that never cancels a {@code BEGIN}. If the subscriber cancels, the transaction still begins
+     * and is then rolled back. Otherwise the pool would pass the connection to its next user with the transaction open.
+     *
+     * @param manager the delegate
+     */
+    record UncancelledBegin(ReactiveTransactionManager manager) implements ReactiveTransactionManager {
+        @Override
+        public Mono<ReactiveTransaction> getReactiveTransaction(@Nullable TransactionDefinition definition) {
+            return Mono.deferContextual(context -> {
+                AtomicBoolean taken = new AtomicBoolean(); // by the subscriber or by its cancellation
+                Mono<ReactiveTransaction> begun =
+                        manager.getReactiveTransaction(definition).cache();
+                return begun.filter(transaction -> taken.compareAndSet(false, true))
+                        .doOnCancel(() -> {
+                            if (taken.compareAndSet(false, true)) {
+                                rollback(begun, context);
+                            }
+                        });
+            });
+        }
+
+        /** Rolls back and ignores errors, because no subscriber is left to receive them. */
+        private void rollback(Mono<ReactiveTransaction> begun, ContextView context) {
+            begun.flatMap(manager::rollback)
+                    .onErrorComplete()
+                    .contextWrite(context)
+                    .subscribe();
+        }
+
+        @Override
+        public Mono<Void> commit(ReactiveTransaction transaction) {
+            return manager.commit(transaction);
+        }
+
+        @Override
+        public Mono<Void> rollback(ReactiveTransaction transaction) {
+            return manager.rollback(transaction);
+        }
     }
 }

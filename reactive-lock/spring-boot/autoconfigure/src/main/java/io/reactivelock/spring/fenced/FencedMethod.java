@@ -5,7 +5,9 @@ import io.reactivelock.Lease;
 import io.reactivelock.spring.Fenced;
 import io.reactivelock.spring.UnfencedWriteException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,8 +17,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapter;
 import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.data.r2dbc.repository.Modifying;
 import org.springframework.data.repository.core.RepositoryInformation;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -38,7 +44,44 @@ record FencedMethod(
         WriteSubjects subjects,
         Optional<ReactiveAdapter> stream) {
 
-    static FencedMethod of(
+    private static final List<String> WRITE_PREFIXES = List.of("save", "delete", "remove");
+
+    /**
+     * Returns the fenced methods of a repository.
+     *
+     * @param idProperty supplies the name of the entity's id, which is not known yet
+     * @throws IllegalStateException if a method cannot be fenced
+     */
+    static Map<Method, FencedMethod> allOf(RepositoryInformation information, Supplier<String> idProperty) {
+        Fenced all = ofType(information);
+        Map<Method, FencedMethod> methods = new HashMap<>();
+        for (Method method : information.getRepositoryInterface().getMethods()) {
+            Fenced own = AnnotatedElementUtils.findMergedAnnotation(method, Fenced.class);
+            Fenced nearest = own != null ? own : all != null && isWrite(method) ? all : null;
+            if (nearest != null) {
+                methods.put(method, of(method, nearest, information, idProperty));
+            }
+        }
+        return methods;
+    }
+
+    private static @Nullable Fenced ofType(RepositoryInformation information) {
+        Fenced ofRepository =
+                AnnotatedElementUtils.findMergedAnnotation(information.getRepositoryInterface(), Fenced.class);
+        return ofRepository != null
+                ? ofRepository
+                : AnnotatedElementUtils.findMergedAnnotation(information.getDomainType(), Fenced.class);
+    }
+
+    private static boolean isWrite(Method method) {
+        if (method.isDefault() || Modifier.isStatic(method.getModifiers())) {
+            return false;
+        }
+        return AnnotatedElementUtils.hasAnnotation(method, Modifying.class)
+                || WRITE_PREFIXES.stream().anyMatch(method.getName()::startsWith);
+    }
+
+    private static FencedMethod of(
             Method method, Fenced fenced, RepositoryInformation information, Supplier<String> idProperty) {
         String name = information.getRepositoryInterface().getSimpleName() + '.' + method.getName();
         List<ResourceExpression> resources = List.of(fenced.resource()).stream()
@@ -127,5 +170,53 @@ record FencedMethod(
                                 ? "subscribe to it inside withLock, or in a @Locked method"
                                 : "its return type carries no Context; return a Mono or a Flux"),
                 null);
+    }
+
+    /**
+     * Converter between a method's return type and the publisher of the write.
+     *
+     * @param adapter the return type's adapter, or null for a suspending function, which the proxy resumes with the
+     *     publisher's value
+     */
+    record WriteResult(@Nullable ReactiveAdapter adapter) {
+        /** The types that pass the subscriber's Reactor Context on. RxJava and other libraries do not. */
+        private static final Set<String> WITH_CONTEXT = Set.of(
+                Mono.class.getName(), Flux.class.getName(), Publisher.class.getName(), "kotlinx.coroutines.flow.Flow");
+
+        /**
+         * @throws IllegalStateException if the method is not reactive
+         */
+        static WriteResult of(Method method, String name) {
+            if (KotlinDetector.isSuspendingFunction(method)) {
+                return new WriteResult(null);
+            }
+            ReactiveAdapter adapter =
+                    ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType());
+            if (adapter == null) {
+                throw new IllegalStateException(
+                        name + " is @Fenced and must return a Mono, a Flux or another reactive type, "
+                                + "or be a suspending function, but returns "
+                                + method.getReturnType().getSimpleName());
+            }
+            return new WriteResult(adapter);
+        }
+
+        /** {@return whether the write can see the subscriber's Reactor Context, and so its lease} */
+        boolean hasContext() {
+            return adapter == null
+                    || WITH_CONTEXT.contains(adapter.getReactiveType().getName());
+        }
+
+        boolean isMany() {
+            return adapter != null && adapter.isMultiValue();
+        }
+
+        Publisher<?> published(@Nullable Object result) {
+            return adapter == null ? (Publisher<?>) Objects.requireNonNull(result) : adapter.toPublisher(result);
+        }
+
+        Object returned(Publisher<?> publisher) {
+            return adapter == null ? publisher : adapter.fromPublisher(publisher);
+        }
     }
 }

@@ -2,10 +2,9 @@ package io.reactivelock.spring.fenced;
 
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Fenced;
+import java.lang.reflect.Method;
+import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.BeanReference;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -21,14 +20,13 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 
 /** Post-processor that adds the fencing advice to {@link Fenced} R2DBC repositories before they are proxied. */
-final class FencedRepositories implements BeanPostProcessor, BeanFactoryAware {
+final class FencedRepositories implements BeanPostProcessor {
     private static final String OPERATIONS = "entityOperations";
 
-    private @Nullable ConfigurableListableBeanFactory beans;
+    private final ConfigurableListableBeanFactory beans;
 
-    @Override
-    public void setBeanFactory(BeanFactory beanFactory) {
-        beans = (ConfigurableListableBeanFactory) beanFactory;
+    FencedRepositories(ConfigurableListableBeanFactory beans) {
+        this.beans = beans;
     }
 
     @Override
@@ -48,21 +46,18 @@ final class FencedRepositories implements BeanPostProcessor, BeanFactoryAware {
         };
         repository.addRepositoryFactoryCustomizer(factory ->
                 factory.addRepositoryProxyPostProcessor((proxy, information) -> {
-                    FencedMethods methods = FencedMethods.of(information, idProperty);
+                    Map<Method, FencedMethod> methods = FencedMethod.allOf(information, idProperty);
                     if (!methods.isEmpty()) {
-                        proxy.addAdvice(new FencedInterceptor(methods, writes(information, beanName)));
+                        DatabaseClient client = client(beanName);
+                        proxy.addAdvice(
+                                new FencedInterceptor(methods, client, guard(information), transactions(client)));
                     }
                 }));
     }
 
-    private FencedWrites writes(RepositoryInformation information, String beanName) {
-        DatabaseClient client = client(beanName);
-        return new FencedWrites(client, guard(information), transactions(client));
-    }
-
     /** Returns any guard. The check runs on the write's connection, so it always reaches the right database. */
     private R2dbcFencingGuard guard(RepositoryInformation information) {
-        return beans().getBeanProvider(R2dbcFencingGuard.class).stream()
+        return beans.getBeanProvider(R2dbcFencingGuard.class).stream()
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException(
                         information.getRepositoryInterface().getName()
@@ -71,26 +66,26 @@ final class FencedRepositories implements BeanPostProcessor, BeanFactoryAware {
 
     /** Returns the repository's own client, because an application may have several databases. */
     private DatabaseClient client(String beanName) {
-        Object operations = beans().containsBeanDefinition(beanName)
-                ? beans().getMergedBeanDefinition(beanName).getPropertyValues().get(OPERATIONS)
+        Object operations = beans.containsBeanDefinition(beanName)
+                ? beans.getMergedBeanDefinition(beanName).getPropertyValues().get(OPERATIONS)
                 : null;
         if (operations instanceof RuntimeBeanReference reference && reference.getBeanType() != null) {
-            operations = beans().getBean(reference.getBeanType());
+            operations = beans.getBean(reference.getBeanType());
         } else if (operations instanceof BeanReference reference) {
-            operations = beans().getBean(reference.getBeanName());
+            operations = beans.getBean(reference.getBeanName());
         }
         return operations instanceof R2dbcEntityOperations own
                 ? own.getDatabaseClient()
-                : beans().getBean(DatabaseClient.class);
+                : beans.getBean(DatabaseClient.class);
     }
 
     /** Returns the manager of the client's connections. With another manager, the check reports no transaction. */
     private ReactiveTransactionManager transactions(DatabaseClient client) {
-        return beans().getBeanProvider(R2dbcTransactionManager.class).stream()
+        return beans.getBeanProvider(R2dbcTransactionManager.class).stream()
                 .filter(manager -> manager.getConnectionFactory() == client.getConnectionFactory())
                 .findFirst()
                 .<ReactiveTransactionManager>map(manager -> manager)
-                .orElseGet(() -> beans().getBean(ReactiveTransactionManager.class));
+                .orElseGet(() -> beans.getBean(ReactiveTransactionManager.class));
     }
 
     private static void requireUnfenced(Object bean) {
@@ -101,12 +96,5 @@ final class FencedRepositories implements BeanPostProcessor, BeanFactoryAware {
                     "@Fenced applies only to Spring Data R2DBC repositories and their entities, but was found on "
                             + type.getName());
         }
-    }
-
-    private ConfigurableListableBeanFactory beans() {
-        if (beans == null) {
-            throw new IllegalStateException("the bean factory has not been set");
-        }
-        return beans;
     }
 }

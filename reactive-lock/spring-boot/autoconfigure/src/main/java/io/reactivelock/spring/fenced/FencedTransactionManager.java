@@ -47,7 +47,7 @@ final class FencedTransactionManager extends R2dbcTransactionManager {
 
     /**
      * Begins a transaction, and reports a rejected token directly instead of wrapping it. After a cancellation, the
-     * transaction still begins and is then ended, as in {@link UncancelledBegin}.
+     * transaction still begins and is then ended, as in {@link FencedInterceptor.UncancelledBegin}.
      *
      * <p>A cancellation just after this Mono completes never reaches it, but makes Spring drop the transaction before
      * {@code usingWhen} can roll it back. Spring calls {@code afterBegin} only after that point, so this method also

@@ -1,7 +1,27 @@
 package io.reactivelock.spring.fenced;
 
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.R2dbcException;
+import io.r2dbc.spi.Readable;
+import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Row;
+import io.r2dbc.spi.RowMetadata;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.spring.UnfencedWriteException;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DataAccessException;
 import org.springframework.r2dbc.core.DatabaseClient;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /**
  * Post-processor that wraps every {@link DatabaseClient} bean, so that rejections by the guard and by enforced tables
@@ -9,10 +29,118 @@ import org.springframework.r2dbc.core.DatabaseClient;
  * exception translator that could be extended instead.
  */
 final class RefusalTranslator implements BeanPostProcessor {
+    private static final FenceErrors ERRORS = new FenceErrors(RefusalTranslator::state);
+
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
         return bean instanceof DatabaseClient client && !(bean instanceof RefusalAwareClient)
                 ? new RefusalAwareClient(client)
                 : bean;
+    }
+
+    /**
+     * Translates a driver exception, or Spring's wrapper around it.
+     *
+     * @return the specific exception, or the given error if there is none
+     */
+    private static Throwable translate(Throwable error) {
+        String state = state(error);
+        if (state == null) {
+            return error;
+        }
+        return switch (state) {
+            case "FG001" -> ERRORS.ofUser("statement", Stage.OPEN, cause(error));
+            case "FG005" -> new UnfencedWriteException(String.valueOf(error.getMessage()), error);
+            // lock_not_available: use the same exception as Spring's JDBC support
+            case "55P03" -> new CannotAcquireLockException(String.valueOf(error.getMessage()), error);
+            default -> error;
+        };
+    }
+
+    private static Throwable cause(Throwable error) {
+        Throwable cause = error.getCause();
+        return error instanceof DataAccessException && cause != null ? cause : error;
+    }
+
+    private static @Nullable String state(Throwable error) {
+        return !(error instanceof UnfencedWriteException || error instanceof CannotAcquireLockException)
+                        && cause(error) instanceof R2dbcException answer
+                ? answer.getSqlState()
+                : null;
+    }
+
+    /**
+     * A client that translates its errors.
+     *
+     * @param client the delegate
+     */
+    record RefusalAwareClient(DatabaseClient client) implements DatabaseClient {
+        @Override
+        public ConnectionFactory getConnectionFactory() {
+            return client.getConnectionFactory();
+        }
+
+        @Override
+        public GenericExecuteSpec sql(String sql) {
+            return aware(client.sql(sql));
+        }
+
+        @Override
+        public GenericExecuteSpec sql(Supplier<String> sqlSupplier) {
+            return aware(client.sql(sqlSupplier));
+        }
+
+        /** Wraps each result, because statement errors arrive through it, before Spring translates them. */
+        private static GenericExecuteSpec aware(GenericExecuteSpec spec) {
+            return spec.filter((statement, next) -> Flux.from(next.execute(statement))
+                    .<RefusalAwareResult>map(RefusalAwareResult::new)
+                    .onErrorMap(RefusalTranslator::translate));
+        }
+
+        @Override
+        public <T> Mono<T> inConnection(Function<Connection, Mono<T>> action) {
+            return client.inConnection(action).onErrorMap(RefusalTranslator::translate);
+        }
+
+        @Override
+        public <T> Flux<T> inConnectionMany(Function<Connection, Flux<T>> action) {
+            return client.inConnectionMany(action).onErrorMap(RefusalTranslator::translate);
+        }
+    }
+
+    /**
+     * A result that translates its errors.
+     *
+     * @param result the driver's result
+     */
+    private record RefusalAwareResult(Result result) implements Result {
+        @Override
+        public Publisher<Long> getRowsUpdated() {
+            return aware(result.getRowsUpdated());
+        }
+
+        @Override
+        public <T> Publisher<T> map(BiFunction<Row, RowMetadata, ? extends T> mappingFunction) {
+            return aware(result.map(mappingFunction));
+        }
+
+        @Override
+        public <T> Publisher<T> map(Function<? super Readable, ? extends T> mappingFunction) {
+            return aware(result.map(mappingFunction));
+        }
+
+        @Override
+        public Result filter(Predicate<Segment> filter) {
+            return new RefusalAwareResult(result.filter(filter));
+        }
+
+        @Override
+        public <T> Publisher<T> flatMap(Function<Segment, ? extends Publisher<? extends T>> mappingFunction) {
+            return aware(result.flatMap(mappingFunction));
+        }
+
+        private static <T> Publisher<T> aware(Publisher<T> answer) {
+            return Flux.from(answer).onErrorMap(RefusalTranslator::translate);
+        }
     }
 }

@@ -3,6 +3,8 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.spring.Locked;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
+import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
@@ -42,5 +44,13 @@ final class InvalidLockedException extends IllegalStateException {
 
     String action() {
         return action;
+    }
+
+    /** Analyzer that reports an invalid annotation and the remedy. */
+    static final class Analyzer extends AbstractFailureAnalyzer<InvalidLockedException> {
+        @Override
+        protected FailureAnalysis analyze(Throwable rootFailure, InvalidLockedException cause) {
+            return new FailureAnalysis(cause.description(), cause.action(), cause);
+        }
     }
 }

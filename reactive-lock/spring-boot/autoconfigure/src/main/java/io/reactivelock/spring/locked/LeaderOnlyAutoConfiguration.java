@@ -3,6 +3,7 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.LockClient;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
@@ -48,8 +49,9 @@ public final class LeaderOnlyAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DefaultPointcutAdvisor leaderOnlyAdvisor(LeaderTerms terms) {
-        DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(
-                new AnnotationMatchingPointcut(null, LeaderOnly.class, true), new LeaderOnlyInterceptor(terms));
+        MethodInterceptor advice = terms::invoke;
+        DefaultPointcutAdvisor advisor =
+                new DefaultPointcutAdvisor(new AnnotationMatchingPointcut(null, LeaderOnly.class, true), advice);
         advisor.setOrder(ORDER);
         return advisor;
     }

@@ -13,8 +13,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.SmartLifecycle;
@@ -99,8 +102,26 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
         return annotation == null ? null : beans.resolveEmbeddedValue(annotation.value());
     }
 
+    /** Intercepts a call, and returns a publisher that checks on subscription whether this instance leads. */
+    Object invoke(MethodInvocation invocation) {
+        ProxyMethodInvocation call = LockedMethod.proxyCall(invocation);
+        Object target = call.getThis();
+        Method method = AopUtils.getMostSpecificMethod(call.getMethod(), target == null ? null : target.getClass());
+        ResultType result = ResultType.of(method);
+        Flux<Object> values = ifLeading(method, () -> work(call, result));
+        return result.fromPublisher(result.isMany() ? values : values.singleOrEmpty());
+    }
+
+    private static Publisher<Object> work(ProxyMethodInvocation call, ResultType result) {
+        try {
+            return result.many(LockedMethod.proceed(call));
+        } catch (Throwable e) {
+            return Flux.error(e);
+        }
+    }
+
     /** Runs the work if this instance leads, and completes empty otherwise. */
-    <T> Flux<T> ifLeading(Method method, Supplier<Publisher<T>> work) {
+    private <T> Flux<T> ifLeading(Method method, Supplier<Publisher<T>> work) {
         return Flux.defer(() -> {
             Candidacy candidacy = candidacies.get(Objects.requireNonNull(name(method)));
             Lease term = candidacy == null ? null : candidacy.term;

@@ -3,23 +3,39 @@ package io.reactivelock.spring.locked;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.ParameterNameDiscoverer;
 import org.springframework.expression.BeanResolver;
+import org.springframework.expression.EvaluationContext;
 import org.springframework.expression.EvaluationException;
 import org.springframework.expression.Expression;
 import org.springframework.expression.ParseException;
 import org.springframework.expression.ParserContext;
+import org.springframework.expression.PropertyAccessor;
+import org.springframework.expression.TypedValue;
 import org.springframework.expression.common.CompositeStringExpression;
 import org.springframework.expression.common.LiteralExpression;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.CompoundExpression;
+import org.springframework.expression.spel.ast.Indexer;
+import org.springframework.expression.spel.ast.InlineMap;
+import org.springframework.expression.spel.ast.Projection;
+import org.springframework.expression.spel.ast.PropertyOrFieldReference;
+import org.springframework.expression.spel.ast.Selection;
+import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.util.StringUtils;
 
 /** A lock name template with SpEL expressions. */
@@ -35,14 +51,14 @@ final class LockNameTemplate {
     private final Method method;
     private final List<Expression> parts;
     private final boolean constant;
-    private final LockNameContext.Parameters parameters;
+    private final Parameters parameters;
 
     private LockNameTemplate(String text, Method method, List<Expression> parts) {
         this.text = text;
         this.method = method;
         this.parts = parts;
         this.constant = parts.stream().allMatch(LiteralExpression.class::isInstance);
-        this.parameters = LockNameContext.Parameters.of(method);
+        this.parameters = Parameters.of(method);
     }
 
     /**
@@ -82,7 +98,7 @@ final class LockNameTemplate {
         if (constant) {
             return text;
         }
-        LockNameContext context = new LockNameContext(new LockNameRoot(target, method, args), parameters, args, beans);
+        CallContext context = new CallContext(new Root(target, method, args), parameters, args, beans);
         StringBuilder name = new StringBuilder();
         for (Expression part : parts) {
             name.append(value(part, context));
@@ -90,7 +106,7 @@ final class LockNameTemplate {
         return name.toString();
     }
 
-    private String value(Expression part, LockNameContext context) {
+    private String value(Expression part, CallContext context) {
         try {
             String value = part.getValue(context, String.class);
             if (value == null) {
@@ -135,7 +151,7 @@ final class LockNameTemplate {
                 used.variables().removeAll(variables);
                 used.variables().removeAll(ALWAYS_THERE);
                 used.properties().removeAll(parameters.positions().keySet());
-                used.properties().removeAll(LockNameRoot.PROPERTIES);
+                used.properties().removeAll(Root.PROPERTIES);
                 Stream.concat(used.variables().stream(), used.properties().stream())
                         .findFirst()
                         .ifPresent(name -> {
@@ -162,6 +178,146 @@ final class LockNameTemplate {
                 throw new IllegalArgumentException("'" + variables.group()
                         + "' is plain text in this lock name and is not evaluated; write #{" + variables.group() + "}");
             }
+        }
+    }
+
+    /**
+     * The parameters of a method, looked up once.
+     *
+     * @param positions the position for each name of a parameter: {@code id}, {@code p0}, {@code a0}
+     * @param areNamed whether the class was compiled with parameter names
+     */
+    private record Parameters(Map<String, Integer> positions, boolean areNamed) {
+        private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
+
+        static Parameters of(Method method) {
+            @Nullable String @Nullable [] names = NAMES.getParameterNames(method);
+            Map<String, Integer> positions = new TreeMap<>();
+            for (int i = 0; i < (names == null ? method.getParameterCount() : names.length); i++) {
+                positions.put("p" + i, i);
+                positions.put("a" + i, i);
+                if (names != null && names[i] != null) {
+                    positions.put(names[i], i);
+                }
+            }
+            return new Parameters(positions, names != null);
+        }
+    }
+
+    /**
+     * The variables ({@code #id}) and root properties ({@code id}) that an expression reads. Properties of other
+     * objects are left out.
+     *
+     * @param variables the variable names, including the {@code #}
+     * @param properties the property names
+     */
+    private record ExpressionNames(Set<String> variables, Set<String> properties) {
+        static ExpressionNames of(SpelNode expression) {
+            ExpressionNames names = new ExpressionNames(new TreeSet<>(), new TreeSet<>());
+            names.add(expression, true);
+            return names;
+        }
+
+        private void add(SpelNode node, boolean seesRoot) {
+            if (node instanceof VariableReference) {
+                variables.add(node.toStringAST());
+            }
+            if (node instanceof PropertyOrFieldReference property && seesRoot) {
+                properties.add(property.getName());
+            }
+            for (int i = 0; i < node.getChildCount(); i++) {
+                add(node.getChild(i), seesRoot && !isMember(node, i));
+            }
+        }
+
+        /** Returns whether the child is a name after a dot, a key, or a property of a collection's elements. */
+        private static boolean isMember(SpelNode parent, int child) {
+            SpelNode node = parent.getChild(child);
+            if (parent instanceof Projection || parent instanceof Selection) {
+                return true;
+            }
+            return node instanceof PropertyOrFieldReference
+                    && ((parent instanceof CompoundExpression && child > 0)
+                            || parent instanceof Indexer
+                            || parent instanceof InlineMap);
+        }
+    }
+
+    /**
+     * Evaluation context of a lock name for one call. {@code #id} reads a parameter, and so does {@code id} unless the
+     * root has a property of that name.
+     */
+    private static final class CallContext extends StandardEvaluationContext {
+        private final Parameters parameters;
+        private final @Nullable Object[] args;
+
+        CallContext(Root root, Parameters parameters, @Nullable Object[] args, BeanResolver beans) {
+            super(root);
+            this.parameters = parameters;
+            this.args = args;
+            setBeanResolver(beans);
+            addPropertyAccessor(new ParameterAccessor());
+        }
+
+        /** Accessor that exposes parameters as properties of the root. */
+        private final class ParameterAccessor implements PropertyAccessor {
+            @Override
+            public Class<?>[] getSpecificTargetClasses() {
+                return new Class<?>[] {Root.class};
+            }
+
+            @Override
+            public boolean canRead(EvaluationContext context, @Nullable Object target, String name) {
+                return !Root.PROPERTIES.contains(name) && parameters.positions().containsKey(name);
+            }
+
+            @Override
+            public TypedValue read(EvaluationContext context, @Nullable Object target, String name) {
+                return new TypedValue(lookupVariable(name));
+            }
+
+            @Override
+            public boolean canWrite(EvaluationContext context, @Nullable Object target, String name) {
+                return false;
+            }
+
+            @Override
+            public void write(EvaluationContext context, @Nullable Object target, String name, @Nullable Object value) {
+                throw new UnsupportedOperationException("parameters are read-only");
+            }
+        }
+
+        @Override
+        public @Nullable Object lookupVariable(String name) {
+            Integer position = parameters.positions().get(name);
+            return position == null ? super.lookupVariable(name) : args[position];
+        }
+    }
+
+    /** The object {@code #root} in the expressions of a lock name. */
+    static final class Root {
+        static final Set<String> PROPERTIES = Set.of("target", "method", "args", "class");
+
+        private final @Nullable Object target;
+        private final Method method;
+        private final @Nullable Object[] args;
+
+        Root(@Nullable Object target, Method method, @Nullable Object[] args) {
+            this.target = target;
+            this.method = method;
+            this.args = args;
+        }
+
+        public @Nullable Object getTarget() {
+            return target;
+        }
+
+        public Method getMethod() {
+            return method;
+        }
+
+        public @Nullable Object[] getArgs() {
+            return args.clone();
         }
     }
 }

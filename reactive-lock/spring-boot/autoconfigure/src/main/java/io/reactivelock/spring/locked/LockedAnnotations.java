@@ -6,6 +6,7 @@ import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Set;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -57,5 +58,17 @@ final class LockedAnnotations {
         return annotations.stream(Locked.class)
                 .filter(MergedAnnotationPredicates.firstRunOf(MergedAnnotation::getAggregateIndex))
                 .toList();
+    }
+
+    /** Pointcut for {@code Locked} methods. It does not validate them, because it also runs during AOT processing. */
+    static final class Pointcut extends StaticMethodMatcherPointcut {
+        Pointcut() {
+            setClassFilter(LockedAnnotations::mayBeOn);
+        }
+
+        @Override
+        public boolean matches(Method method, Class<?> targetClass) {
+            return !find(method, targetClass).isEmpty();
+        }
     }
 }

@@ -2,6 +2,8 @@ package io.reactivelock.spring.locked;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.locked.ProxyChecker.EarlyBeanChecker;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
@@ -32,7 +34,7 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(LockedProperties.class)
 @Import(LockedAutoConfiguration.AutoProxy.class)
-@ImportRuntimeHints(LockedRuntimeHints.class)
+@ImportRuntimeHints(LockedHints.class)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 public final class LockedAutoConfiguration {
     /** Called by Spring. */
@@ -48,8 +50,8 @@ public final class LockedAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DefaultPointcutAdvisor lockedAdvisor(LockedMethods methods, Environment environment) {
-        DefaultPointcutAdvisor advisor =
-                new DefaultPointcutAdvisor(new LockedPointcut(), new LockedInterceptor(methods));
+        MethodInterceptor advice = methods::invoke;
+        DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(new LockedAnnotations.Pointcut(), advice);
         advisor.setOrder(Binder.get(environment)
                 .bindOrCreate("reactive-lock.aspect", LockedProperties.class)
                 .order());
@@ -58,8 +60,8 @@ public final class LockedAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static LockedBeanChecker lockedBeanChecker(LockedMethods methods) {
-        return new LockedBeanChecker(methods);
+    static LockedMethods.BeanChecker lockedBeanChecker(LockedMethods methods) {
+        return new LockedMethods.BeanChecker(methods);
     }
 
     @Bean
@@ -88,8 +90,8 @@ public final class LockedAutoConfiguration {
     static class Transactions {
         @Bean
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static OutsideTransactionPostProcessor outsideTransactionPostProcessor() {
-            return new OutsideTransactionPostProcessor();
+        static OutsideTransactionLockClient.PostProcessor outsideTransactionPostProcessor() {
+            return new OutsideTransactionLockClient.PostProcessor();
         }
     }
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
@@ -111,5 +112,12 @@ final class LockedMethod {
      */
     static @Nullable Object proceed(ProxyMethodInvocation call) throws Throwable {
         return ExposeInvocationInterceptor.INSTANCE.invoke(call.invocableClone());
+    }
+
+    static ProxyMethodInvocation proxyCall(MethodInvocation invocation) {
+        if (invocation instanceof ProxyMethodInvocation call) {
+            return call;
+        }
+        throw new IllegalStateException("expected an invocation of a Spring proxy, but was " + invocation);
     }
 }

@@ -7,29 +7,36 @@ import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.LockedMethod.MethodLock;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.aopalliance.intercept.MethodInvocation;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Cache of parsed and validated {@link Locked} methods. It looks up beans lazily, because its advisor is created before
- * other beans.
+ * Parser and cache of {@link Locked} methods. It looks up beans lazily, because its advisor is created before other
+ * beans.
  */
 final class LockedMethods {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
-    private static final String GUARD = "io.reactivelock.fencing.FencingGuard";
 
     private final ConfigurableBeanFactory beans;
     private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
@@ -39,12 +46,20 @@ final class LockedMethods {
         this.beans = beans;
     }
 
+    /** Intercepts a call, and returns a publisher that acquires the locks on subscription. */
+    Object invoke(MethodInvocation invocation) {
+        ProxyMethodInvocation call = LockedMethod.proxyCall(invocation);
+        Object target = call.getThis();
+        Class<?> targetClass = target == null ? call.getMethod().getDeclaringClass() : target.getClass();
+        return get(call.getMethod(), targetClass).invoke(call);
+    }
+
     /**
      * @param method an annotated method
      * @param targetClass the class of the bean
      * @throws InvalidLockedException if an annotation is invalid
      */
-    LockedMethod get(Method method, Class<?> targetClass) {
+    private LockedMethod get(Method method, Class<?> targetClass) {
         MethodClassKey key = new MethodClassKey(method, targetClass);
         LockedMethod known = methods.get(key);
         if (known != null) {
@@ -91,14 +106,14 @@ final class LockedMethods {
     private MethodLock lock(MergedAnnotation<Locked> annotation, Method method) {
         LockNameTemplate name = name(annotation, method);
         try {
-            LockedTerms terms = new LockedTerms(annotation, beans);
+            Terms terms = new Terms(annotation);
             LockClient locks = locks();
             LockRequest request = terms.request(beans.getBeanProvider(LockProfiles.class)
                     .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of())));
             request = name.constant().map(request::name).orElse(request);
             // Sends nothing without a subscription, but rejects settings that the backend does not support.
             Objects.requireNonNull(locks.tryAcquire(request));
-            return new MethodLock(name, request, scope(annotation, locks));
+            return new MethodLock(name, request, LockScope.of(annotation, locks, beans));
         } catch (IllegalArgumentException | NoSuchBeanDefinitionException e) {
             throw InvalidLockedException.of(
                     annotation, method, e, "Correct the annotation, or the property or bean that it needs.");
@@ -109,8 +124,7 @@ final class LockedMethods {
         // If the annotation is on an interface, the interface's parameter names apply.
         Method annotated = annotation.getSource() instanceof Method source ? source : method;
         try {
-            LockNameTemplate name =
-                    LockNameTemplate.parse(LockedTerms.resolved(annotation.getString("name"), beans), annotated);
+            LockNameTemplate name = LockNameTemplate.parse(resolved(annotation.getString("name")), annotated);
             name.mistake()
                     .map(InvalidLockedException.where(annotation, method)::concat)
                     .filter(warned::add)
@@ -133,27 +147,114 @@ final class LockedMethods {
         return locks;
     }
 
-    private LockScope scope(MergedAnnotation<Locked> annotation, LockClient client) {
-        LockClient locks = switch (annotation.getEnum("onBusy", Locked.OnBusy.class)) {
-            case WAIT -> client;
-            case SKIP -> SingleTryLockClient.skipping(client);
-            case FAIL -> SingleTryLockClient.failing(client);
-        };
-        Locked.Fencing fenced = annotation.getEnum("fenced", Locked.Fencing.class);
-        if (fenced == Locked.Fencing.FALSE) {
-            return LockScope.of(locks);
+    /** Resolves placeholders. Throws {@link IllegalArgumentException} for an unknown property. */
+    private String resolved(String text) {
+        String resolved = beans.resolveEmbeddedValue(text);
+        return resolved == null ? "" : resolved;
+    }
+
+    /** Check that reports an invalid annotation when its bean is created, rather than on the first call. */
+    static final class BeanChecker implements BeanPostProcessor {
+        private final LockedMethods methods;
+        private final Set<Class<?>> checked = ConcurrentHashMap.newKeySet();
+
+        BeanChecker(LockedMethods methods) {
+            this.methods = methods;
         }
-        boolean onClassPath = ClassUtils.isPresent(GUARD, beans.getBeanClassLoader());
-        if (onClassPath
-                && fenced == Locked.Fencing.AUTO
-                && annotation.getString("guard").isEmpty()
-                && beans.containsBean(GuardedScope.IF_USED)) {
-            return GuardedScope.ifUsed(beans, locks);
+
+        @Override
+        public Object postProcessBeforeInitialization(Object bean, String beanName) {
+            check(bean);
+            return bean;
         }
-        LockScope guarded = onClassPath ? GuardedScope.find(beans, locks, annotation.getString("guard")) : null;
-        if (guarded == null && fenced == Locked.Fencing.TRUE) {
-            throw new IllegalArgumentException("fenced = TRUE needs a FencingGuard bean, and there is none");
+
+        /** Checks the product of a factory bean, which gets only this callback. */
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String beanName) {
+            check(bean);
+            return bean;
         }
-        return guarded == null ? LockScope.of(locks) : guarded;
+
+        private void check(Object bean) {
+            Class<?> userClass = ClassUtils.getUserClass(bean);
+            if (bean instanceof AopInfrastructureBean
+                    || !LockedAnnotations.mayBeOn(userClass)
+                    || !checked.add(userClass)) {
+                return;
+            }
+            for (Method method : LockedAnnotations.methods(userClass)) {
+                methods.get(method, userClass);
+            }
+        }
+    }
+
+    /** The lock settings of one annotation: its profile's settings, overridden by its attributes. */
+    private final class Terms {
+        /** Placeholder lock name, replaced on each call. */
+        private static final String ANY = "any";
+
+        private final MergedAnnotation<Locked> annotation;
+
+        Terms(MergedAnnotation<Locked> annotation) {
+            this.annotation = annotation;
+        }
+
+        LockRequest request(LockProfiles profiles) {
+            LockRequest terms = withDurations(profileOf(profiles));
+            Optional<Duration> waitTime = duration("waitTime");
+            if (waitTime.isPresent()) {
+                terms = terms.waitTime(waitTime.get());
+            }
+            Optional<Duration> maxHold = duration("maxHold");
+            return maxHold.isPresent() ? terms.maxHold(maxHold.get()) : terms;
+        }
+
+        private LockRequest profileOf(LockProfiles profiles) {
+            String profile = resolved(annotation.getString("profile"));
+            if (!profile.isEmpty()) {
+                return profiles.request(profile, ANY);
+            }
+            return profiles.request(ANY).group(groupOf(annotation.getString("name")));
+        }
+
+        /** Returns the text before the first expression, such as {@code item}. A fixed name is its own group. */
+        private static String groupOf(String template) {
+            int expression = template.indexOf("#{");
+            String fixed = expression < 0
+                    ? template
+                    : template.substring(0, expression).replaceFirst("[:./_-]+$", "");
+            String group = fixed.isEmpty() ? template : fixed;
+            return group.substring(0, Math.min(group.length(), LockRequest.MAX_GROUP));
+        }
+
+        /** Sets both values in an order that keeps {@code holdAtLeast} within the lease time after each step. */
+        private LockRequest withDurations(LockRequest terms) {
+            Optional<Duration> leaseTime = duration("leaseTime");
+            Optional<Duration> holdAtLeast = duration("holdAtLeast");
+            LockRequest before = terms;
+            boolean longer = leaseTime
+                    .filter(value -> value.compareTo(before.leaseTime()) >= 0)
+                    .isPresent();
+            LockRequest request = longer ? before.leaseTime(leaseTime.get()) : before;
+            if (holdAtLeast.isPresent()) {
+                request = request.holdAtLeast(holdAtLeast.get());
+            }
+            return longer || leaseTime.isEmpty() ? request : request.leaseTime(leaseTime.get());
+        }
+
+        private Optional<Duration> duration(String attribute) {
+            String text = resolved(annotation.getString(attribute));
+            if (text.isEmpty()) {
+                return Optional.empty();
+            }
+            try {
+                return Optional.of(DurationStyle.detectAndParse(text));
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(
+                        attribute + " '" + StringUtils.truncate(text, 200)
+                                + "' is not a duration; use a value such as 500ms, 30s, 5m or PT30S",
+                        e);
+            }
+        }
     }
 }

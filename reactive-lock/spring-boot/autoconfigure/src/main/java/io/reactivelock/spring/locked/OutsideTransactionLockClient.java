@@ -6,6 +6,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
@@ -57,5 +58,15 @@ final class OutsideTransactionLockClient extends DelegatingLockClient {
     private static String transaction(TransactionSynchronizationManager transaction) {
         String name = transaction.getCurrentTransactionName();
         return name == null ? "" : " (" + name + ")";
+    }
+
+    /** Post-processor that wraps every {@link LockClient} bean in an {@link OutsideTransactionLockClient}. */
+    static final class PostProcessor implements BeanPostProcessor {
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String beanName) {
+            return bean instanceof LockClient locks && !(bean instanceof OutsideTransactionLockClient)
+                    ? new OutsideTransactionLockClient(locks)
+                    : bean;
+        }
     }
 }

@@ -1,6 +1,14 @@
 package io.reactivelock.spring.web;
 
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockClientDisposedException;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.spring.UnfencedWriteException;
 import java.net.URI;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 
@@ -18,12 +26,81 @@ record LockProblem(HttpStatus status, String type, String detail, boolean isRepe
     static final String CHECK = "Check the current state before you try again.";
     static final String USELESS = "Trying again will not help: the application must be fixed.";
 
+    /** Mapping for one family of exceptions. Each family is a bean, which exists only if its classes do. */
+    @FunctionalInterface
+    interface Family {
+        /** Returns the problem, or null if the exception belongs to another family. */
+        @Nullable
+        LockProblem of(Throwable failure);
+    }
+
+    /** Returns the problem for an exception of a lock, or null for any other. */
+    static @Nullable LockProblem ofLock(Throwable failure) {
+        if (failure instanceof LockTimeoutException) {
+            return repeatable(
+                    HttpStatus.SERVICE_UNAVAILABLE, "busy", "The lock that this request needs is in use. " + AGAIN);
+        }
+        if (failure instanceof LockClientDisposedException) {
+            return repeatable(HttpStatus.SERVICE_UNAVAILABLE, "closing", "This instance is shutting down. " + AGAIN);
+        }
+        if (failure instanceof LeaseLostException) {
+            return notRepeatable(
+                    HttpStatus.SERVICE_UNAVAILABLE,
+                    "lease-lost",
+                    "The lock was lost, and the work was stopped. It may be partly done. " + CHECK);
+        }
+        if (failure instanceof LockBackendException backend) {
+            return backend.isTransient()
+                    ? repeatable(
+                            HttpStatus.SERVICE_UNAVAILABLE,
+                            "locks-unavailable",
+                            "The lock service is temporarily unavailable. " + AGAIN)
+                    : notRepeatable(
+                            HttpStatus.INTERNAL_SERVER_ERROR, "locks-failed", "The lock service failed. " + USELESS);
+        }
+        return null;
+    }
+
+    /** Returns the problem for an exception of a guard, or null for any other. Needs the guard's classes. */
+    static @Nullable LockProblem ofGuard(Throwable failure) {
+        if (failure instanceof StaleTokenException) {
+            return notRepeatable(
+                    HttpStatus.CONFLICT,
+                    "stale",
+                    "A write was rejected because another request has taken over. " + CHECK);
+        }
+        if (failure instanceof FencingGuardException guard) {
+            return switch (guard.kind()) {
+                case TRANSIENT ->
+                    repeatable(
+                            HttpStatus.SERVICE_UNAVAILABLE,
+                            "storage-unavailable",
+                            "A write failed because the storage is temporarily unavailable. " + AGAIN);
+                case UNKNOWN ->
+                    notRepeatable(
+                            HttpStatus.INTERNAL_SERVER_ERROR,
+                            "outcome-unknown",
+                            "The outcome of a write is unknown. " + CHECK);
+                case PERMANENT ->
+                    notRepeatable(HttpStatus.INTERNAL_SERVER_ERROR, "guard-failed", "A write failed. " + USELESS);
+            };
+        }
+        return null;
+    }
+
+    /** Returns the problem for a write without its lock, which is a bug in the application. Needs spring-tx. */
+    static @Nullable LockProblem ofUnfencedWrite(Throwable failure) {
+        return failure instanceof UnfencedWriteException
+                ? notRepeatable(HttpStatus.INTERNAL_SERVER_ERROR, "unfenced-write", "A write was rejected. " + USELESS)
+                : null;
+    }
+
     /** Creates a problem that is sent with a {@code Retry-After} header. */
-    static LockProblem repeatable(HttpStatus status, String type, String detail) {
+    private static LockProblem repeatable(HttpStatus status, String type, String detail) {
         return new LockProblem(status, type, detail, true);
     }
 
-    static LockProblem of(HttpStatus status, String type, String detail) {
+    private static LockProblem notRepeatable(HttpStatus status, String type, String detail) {
         return new LockProblem(status, type, detail, false);
     }
 

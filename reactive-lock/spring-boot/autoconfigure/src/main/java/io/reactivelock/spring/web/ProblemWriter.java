@@ -30,11 +30,11 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
      */
     private static final int BEFORE_THE_ERROR_PAGE = -2;
 
-    private final List<LockProblems> problems;
+    private final List<LockProblem.Family> problems;
     private final LockWebProperties properties;
     private final ServerResponse.Context context;
 
-    ProblemWriter(List<LockProblems> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
+    ProblemWriter(List<LockProblem.Family> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
         this.problems = problems;
         this.properties = properties;
         this.context = new WriterContext(codecs.getWriters());

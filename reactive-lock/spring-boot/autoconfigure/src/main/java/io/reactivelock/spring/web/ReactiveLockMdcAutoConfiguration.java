@@ -1,8 +1,11 @@
 package io.reactivelock.spring.web;
 
 import io.micrometer.context.ContextRegistry;
+import io.micrometer.context.ThreadLocalAccessor;
 import io.reactivelock.Lease;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -23,5 +26,60 @@ public final class ReactiveLockMdcAutoConfiguration {
     @Bean
     LeaseMdcRegistration leaseMdcRegistration() {
         return new LeaseMdcRegistration(ContextRegistry.getInstance());
+    }
+
+    /** Registration of {@link LeaseMdc}. The registry is JVM-wide, so the accessor is removed on shutdown. */
+    static final class LeaseMdcRegistration implements DisposableBean {
+        private final ContextRegistry registry;
+        private final LeaseMdc accessor = new LeaseMdc();
+
+        LeaseMdcRegistration(ContextRegistry registry) {
+            this.registry = registry;
+            registry.registerThreadLocalAccessor(accessor);
+        }
+
+        /** Removes the accessor, unless an application that started later has replaced it. */
+        @Override
+        public void destroy() {
+            if (registry.getThreadLocalAccessors().contains(accessor)) {
+                registry.removeThreadLocalAccessor((Object) Lease.class);
+            }
+        }
+    }
+
+    /**
+     * Accessor that copies the innermost lease of the Reactor Context to the MDC: its name as {@code lock} and its
+     * token as {@code lockToken}. The accessor's key must be the Context key under which the core module stores the
+     * lease.
+     */
+    static final class LeaseMdc implements ThreadLocalAccessor<Lease> {
+        static final String LOCK = "lock";
+        static final String TOKEN = "lockToken";
+
+        private static final ThreadLocal<@Nullable Lease> CURRENT = new ThreadLocal<>();
+
+        @Override
+        public Object key() {
+            return Lease.class;
+        }
+
+        @Override
+        public @Nullable Lease getValue() {
+            return CURRENT.get();
+        }
+
+        @Override
+        public void setValue(Lease lease) {
+            CURRENT.set(lease);
+            MDC.put(LOCK, lease.name());
+            MDC.put(TOKEN, String.valueOf(lease.token().value()));
+        }
+
+        @Override
+        public void setValue() {
+            CURRENT.remove();
+            MDC.remove(LOCK);
+            MDC.remove(TOKEN);
+        }
     }
 }

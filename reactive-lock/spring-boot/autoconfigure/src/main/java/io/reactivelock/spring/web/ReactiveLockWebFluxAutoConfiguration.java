@@ -28,24 +28,24 @@ public final class ReactiveLockWebFluxAutoConfiguration {
     @Bean
     @ConditionalOnBean(ServerCodecConfigurer.class)
     ProblemWriter lockProblemWriter(
-            ObjectProvider<LockProblems> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
+            ObjectProvider<LockProblem.Family> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
         return new ProblemWriter(problems.orderedStream().toList(), properties, codecs);
     }
 
     @Bean
-    AcquireProblems acquireProblems() {
-        return new AcquireProblems();
+    LockProblem.Family acquireProblems() {
+        return LockProblem::ofLock;
     }
 
     @Bean
     @ConditionalOnClass(FencingException.class)
-    GuardProblems guardProblems() {
-        return new GuardProblems();
+    LockProblem.Family guardProblems() {
+        return LockProblem::ofGuard;
     }
 
     @Bean
     @ConditionalOnClass(DataAccessException.class)
-    UnfencedProblems unfencedProblems() {
-        return new UnfencedProblems();
+    LockProblem.Family unfencedProblems() {
+        return LockProblem::ofUnfencedWrite;
     }
 }

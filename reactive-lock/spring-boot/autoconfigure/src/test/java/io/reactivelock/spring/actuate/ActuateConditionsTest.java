@@ -240,7 +240,7 @@ class ActuateConditionsTest {
                 .run(context -> {
                     assertThat(context)
                             .hasSingleBean(LocksEndpoint.class)
-                            .hasSingleBean(LocksEndpointWebExtension.class);
+                            .hasSingleBean(LocksEndpoint.WebExtension.class);
                     assertNameIsMasked(context);
                 });
     }

@@ -135,7 +135,7 @@ class LockActivityTest {
         leases.get(0).release().subscribe();
         time.advanceTime();
 
-        GroupActivity.Summary ran = instances.get(0).groups().get(0);
+        LockActivity.GroupSummary ran = instances.get(0).groups().get(0);
         assertThat(leases).hasSize(1);
         assertThat(ran.group()).isEqualTo("nightly");
         assertThat(ran.acquired()).isOne();
@@ -143,7 +143,7 @@ class LockActivityTest {
         assertThat(ran.lastAcquired()).isEqualTo(Instant.EPOCH.plus(Duration.ofHours(2)));
         assertThat(ran.lastHeldFor()).isEqualTo(ofSeconds(4));
         for (LockActivity other : instances.subList(1, 3)) {
-            GroupActivity.Summary skipped = other.groups().get(0);
+            LockActivity.GroupSummary skipped = other.groups().get(0);
             assertThat(skipped.acquired()).isZero();
             assertThat(skipped.busy()).isOne();
             assertThat(skipped.lastBusy()).isEqualTo(Instant.EPOCH.plus(Duration.ofHours(2)));

@@ -52,12 +52,12 @@ class LocksEndpointWebExtensionTest {
         locks.close().block(PATIENCE);
     }
 
-    private LocksEndpointWebExtension showing(Show showValues, String... roles) {
+    private LocksEndpoint.WebExtension showing(Show showValues, String... roles) {
         LocksEndpoint endpoint = new LocksEndpoint(activity, locks, List.of(), showValues);
-        return new LocksEndpointWebExtension(endpoint, new LocksEndpointProperties(showValues, Set.of(roles)));
+        return new LocksEndpoint.WebExtension(endpoint, new LocksEndpointProperties(showValues, Set.of(roles)));
     }
 
-    private static String name(LocksEndpointWebExtension endpoint, SecurityContext caller) {
+    private static String name(LocksEndpoint.WebExtension endpoint, SecurityContext caller) {
         return endpoint.locks(caller).locks().get(0).name();
     }
 

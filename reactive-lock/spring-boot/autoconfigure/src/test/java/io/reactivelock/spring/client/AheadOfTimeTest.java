@@ -17,8 +17,12 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
 import org.springframework.boot.SpringApplicationAotProcessor;
 import org.springframework.context.aot.AbstractAotProcessor.Settings;
+import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 
 /** An application whose beans were worked out by the build, as Boot's plugins do it. That a native image of it runs is not shown. */
 @DisplayName("Ahead of time")
@@ -55,11 +59,26 @@ class AheadOfTimeTest {
                 .process();
 
         assertThat(metadata(resources))
-                .contains(
-                        "io/reactivelock/redis/lock.lua", "io/reactivelock/redis/renew.lua", FenceSchemaHints.RESOURCE);
+                .contains("io/reactivelock/redis/*.lua", "io/reactivelock/fencing/postgresql/fencing_guard.sql");
         compile(sources, classes);
         assertThat(run(classes, arguments))
                 .contains("Starting AOT-processed PreparedApplication", "held for PT7S: true");
+    }
+
+    @Test
+    @DisplayName("a native image gets every Lua script of the Redis backend")
+    void hintsCoverAllScripts() throws IOException {
+        RuntimeHints hints = new RuntimeHints();
+        new ReactiveLockAutoConfiguration.ScriptHints().registerHints(hints, null);
+        Resource[] scripts =
+                new PathMatchingResourcePatternResolver().getResources("classpath*:io/reactivelock/redis/*.lua");
+
+        assertThat(scripts)
+                .extracting(Resource::getFilename)
+                .contains("lock.lua", "renew.lua")
+                .allMatch(name -> RuntimeHintsPredicates.resource()
+                        .forResource("io/reactivelock/redis/" + name)
+                        .test(hints));
     }
 
     private static String metadata(Path resources) throws IOException {

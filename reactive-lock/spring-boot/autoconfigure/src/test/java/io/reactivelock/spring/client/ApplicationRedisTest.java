@@ -364,9 +364,9 @@ class ApplicationRedisTest {
 
     private static ContextConsumer<AssertableApplicationContext> refused(String description, String action) {
         return context -> {
-            UnsuitableRedisException refusal = find(context.getStartupFailure(), UnsuitableRedisException.class);
+            StartupException refusal = find(context.getStartupFailure(), StartupException.class);
             assertThat(refusal).hasMessageContaining(description);
-            assertThat(refusal.action()).contains("reactive-lock.redis.url=redis://HOST:6379", action);
+            assertThat(refusal.analysis().getAction()).contains("reactive-lock.redis.url=redis://HOST:6379", action);
         };
     }
 

@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
@@ -34,6 +36,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.StandardEnvironment;
 import org.springframework.r2dbc.core.DatabaseClient;
 
 @DisplayName("The guard's bean")
@@ -166,16 +169,19 @@ class FencingGuardBeanTest {
     void tellsOfMissingSchema() {
         runner.withUserConfiguration(Shop.class).run(context -> {
             FencingGuardException failure = find(context.getStartupFailure(), FencingGuardException.class);
-            FailureAnalysis analysis = new MissingFenceSchemaFailureAnalyzer().analyze(failure);
+            FailureAnalysis analysis = analysis(failure);
             assertThat(Objects.requireNonNull(analysis).getDescription())
                     .contains("schema of the fencing guard is missing or outdated");
             assertThat(analysis.getAction())
                     .contains("reactive-lock.initialize-schema=always")
                     .contains("io/reactivelock/fencing/postgresql/fencing_guard.sql");
+            assertThat(analysis(PropertyRule.broken("reactive-lock.fencing.enforce.stock", "id", "rejected", failure)))
+                    .as("left to Boot's analyzer for properties")
+                    .isNull();
         });
         runner.withPropertyValues("reactive-lock.fencing.enforce.stock='item:' || id")
-                .run(context -> assertThat(
-                                GuardSchema.isMissing(find(context.getStartupFailure(), FencingGuardException.class)))
+                .run(context -> assertThat(PostgresSchema.GUARD.isMissing(
+                                find(context.getStartupFailure(), FencingGuardException.class)))
                         .isTrue());
     }
 
@@ -202,15 +208,19 @@ class FencingGuardBeanTest {
         other.run(context -> {
             assertThat(context).hasNotFailed();
             assertThatThrownBy(() -> context.getBean(FencingGuard.class))
-                    .hasRootCauseInstanceOf(NotPostgresException.class)
+                    .hasRootCauseInstanceOf(StartupException.class)
                     .rootCause()
                     .hasMessage("the fencing guard requires PostgreSQL, but the ConnectionFactory is for H2");
         });
         other.withPropertyValues("reactive-lock.fencing.initialize-schema=always")
                 .run(context -> {
-                    NotPostgresException failure = find(context.getStartupFailure(), NotPostgresException.class);
-                    FailureAnalysis analysis = new NotPostgresFailureAnalyzer().analyze(failure);
+                    StartupException failure = find(context.getStartupFailure(), StartupException.class);
+                    FailureAnalysis analysis = analysis(failure);
                     assertThat(Objects.requireNonNull(analysis).getAction()).contains("spring.r2dbc.url");
                 });
+    }
+
+    private static @Nullable FailureAnalysis analysis(Throwable failure) {
+        return new StartupFailureAnalyzer(new DefaultListableBeanFactory(), new StandardEnvironment()).analyze(failure);
     }
 }

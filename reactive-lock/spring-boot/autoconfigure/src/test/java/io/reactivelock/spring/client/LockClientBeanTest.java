@@ -1,25 +1,19 @@
 package io.reactivelock.spring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.FencingGuardObserver;
-import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.spi.DelegatingLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockClientCustomizer;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -76,71 +70,6 @@ class LockClientBeanTest {
             assertThat(released).isTrue();
             assertThat(Observers.HEARD).containsExactly("first", "second");
         });
-    }
-
-    @Test
-    @DisplayName("costs nothing where nobody observes, and nothing more where one does")
-    void noneAndOne() {
-        LockObserver one = new LockObserver() {};
-        assertThat(CombinedLockObserver.of(List.of())).isSameAs(LockObserver.NONE);
-        assertThat(CombinedLockObserver.of(List.of(one))).isSameAs(one);
-        FencingGuardObserver guard = new FencingGuardObserver() {};
-        assertThat(CombinedGuardObserver.of(List.of())).isSameAs(FencingGuardObserver.NONE);
-        assertThat(CombinedGuardObserver.of(List.of(guard))).isSameAs(guard);
-    }
-
-    @Test
-    @DisplayName("passes every event of either observer on")
-    void passesEveryEventOn() throws ReflectiveOperationException {
-        passesEveryEventOn(LockObserver.class, CombinedLockObserver::of);
-        passesEveryEventOn(FencingGuardObserver.class, CombinedGuardObserver::of);
-    }
-
-    private static <T> void passesEveryEventOn(Class<T> type, Function<List<T>, T> combine)
-            throws ReflectiveOperationException {
-        List<String> events = Arrays.stream(type.getDeclaredMethods())
-                .filter(Method::isDefault)
-                .map(Method::getName)
-                .sorted()
-                .toList();
-        assertThat(events).isNotEmpty();
-        List<String> heard = new ArrayList<>();
-        T recording =
-                type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (me, call, its) -> {
-                    heard.add(call.getName());
-                    return null;
-                }));
-        T combined = combine.apply(List.of(recording, recording));
-        for (Method method : type.getDeclaredMethods()) {
-            if (method.isDefault()) {
-                method.invoke(combined, new Object[method.getParameterCount()]);
-            }
-        }
-        assertThat(heard.stream().sorted().distinct()).containsExactlyElementsOf(events);
-        assertThat(heard).hasSize(2 * events.size());
-    }
-
-    @Test
-    @DisplayName("throws what an observer threw, when the others have heard")
-    void throwsAtTheEnd() {
-        List<String> heard = new ArrayList<>();
-        FencingGuardObserver loud = new FencingGuardObserver() {
-            @Override
-            public void refused(StaleTokenException refusal) {
-                throw new IllegalStateException("loud");
-            }
-        };
-        FencingGuardObserver quiet = new FencingGuardObserver() {
-            @Override
-            public void refused(StaleTokenException refusal) {
-                heard.add(refusal.resource());
-            }
-        };
-        FencingGuardObserver both = CombinedGuardObserver.of(List.of(loud, quiet));
-
-        assertThatThrownBy(() -> both.refused(new StaleTokenException("item:1", 1, 2, null)))
-                .hasMessage("loud");
-        assertThat(heard).containsExactly("item:1");
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -236,7 +236,7 @@ class LockLifecycleTest {
         String url = nobody();
 
         assertThat(catchThrowableOfStart("spring.data.redis.url=" + url, "reactive-lock.warm-up=required"))
-                .isInstanceOf(LocksUnreachableException.class);
+                .isInstanceOf(StartupException.class);
         assertThat(output)
                 .contains("APPLICATION FAILED TO START")
                 .contains("requires its locks at startup (reactive-lock.warm-up=required)")
@@ -248,7 +248,7 @@ class LockLifecycleTest {
     void refusesMasterReplica(CapturedOutput output) {
         assertThat(catchThrowableOfStart("spring.data.redis.masterreplica.nodes=localhost:1,localhost:2"))
                 .asInstanceOf(InstanceOfAssertFactories.THROWABLE)
-                .hasRootCauseInstanceOf(UnsuitableRedisException.class);
+                .hasRootCauseInstanceOf(StartupException.class);
         assertThat(output)
                 .contains("static list of a master and its replicas")
                 .contains("Set reactive-lock.redis.url=redis://HOST:6379 to the server for the locks");

@@ -281,7 +281,7 @@ class LockPropertiesTest {
         """)
     void urlKeepsItsPassword(String url, String shown) {
         ON_REDIS.withPropertyValues("reactive-lock.redis.url=" + url).run(context -> {
-            UnsuitableRedisException refusal = find(context.getStartupFailure(), UnsuitableRedisException.class);
+            StartupException refusal = find(context.getStartupFailure(), StartupException.class);
             assertThat(refusal)
                     .hasMessage("Invalid value '" + shown
                             + "' for configuration property 'reactive-lock.redis.url': it is not a Redis URI.")

@@ -88,7 +88,7 @@ class PropertyMetadataTest {
         assertThat(PROPERTIES.keySet().stream()
                         .filter(name -> name.startsWith(prefix))
                         .map(name -> name.substring(prefix.length())))
-                .containsExactlyInAnyOrderElementsOf(TermKeys.ALL);
+                .containsExactlyInAnyOrderElementsOf(ProfileRequests.TermKeys.ALL);
     }
 
     @Test

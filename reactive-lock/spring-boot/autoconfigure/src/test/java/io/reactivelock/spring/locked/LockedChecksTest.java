@@ -278,7 +278,7 @@ class LockedChecksTest {
         return SpringFactoriesLoader.forDefaultResourceLocation(LockedChecksTest.class.getClassLoader())
                 .load(FailureAnalyzer.class, FailureHandler.handleMessage((others, failed) -> {}))
                 .stream()
-                .filter(InvalidLockedFailureAnalyzer.class::isInstance)
+                .filter(InvalidLockedException.Analyzer.class::isInstance)
                 .map(analyzer -> analyzer.analyze(failure))
                 .findFirst()
                 .orElseThrow();

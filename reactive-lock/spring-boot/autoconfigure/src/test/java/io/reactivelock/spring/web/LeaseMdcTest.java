@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spring.web.ReactiveLockMdcAutoConfiguration.LeaseMdc;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import java.util.List;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.context.ContextRegistry;
 import io.reactivelock.LockClientDisposedException;
+import io.reactivelock.spring.web.ReactiveLockMdcAutoConfiguration.LeaseMdc;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -24,8 +25,8 @@ class WebConditionsTest {
     void byDefaultFailuresAreProblems() {
         web.run(context -> assertThat(context)
                 .hasSingleBean(ProblemWriter.class)
-                .hasSingleBean(GuardProblems.class)
-                .hasSingleBean(UnfencedProblems.class));
+                .hasBean("guardProblems")
+                .hasBean("unfencedProblems"));
     }
 
     @Test
@@ -69,15 +70,14 @@ class WebConditionsTest {
                 .run(context -> assertThat(context)
                         .hasNotFailed()
                         .hasSingleBean(ProblemWriter.class)
-                        .hasSingleBean(AcquireProblems.class)
+                        .hasBean("acquireProblems")
                         .doesNotHaveBean("guardProblems")
                         .doesNotHaveBean("unfencedProblems"));
     }
 
     @Test
     void aClientThatMeetsAClosingInstanceComesAgain() {
-        LockProblem problem =
-                Objects.requireNonNull(new AcquireProblems().of(new LockClientDisposedException("item:7")));
+        LockProblem problem = Objects.requireNonNull(LockProblem.ofLock(new LockClientDisposedException("item:7")));
 
         assertThat(problem.status()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
         assertThat(problem.type()).isEqualTo("closing");

@@ -1,19 +1,31 @@
 package io.reactivelock.spring.locked;
 
+import io.reactivelock.spring.Locked;
 import java.lang.reflect.Method;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
 import org.springframework.aot.hint.ExecutableMode;
+import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.aot.BeanRegistrationAotContribution;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.support.RegisteredBean;
 import org.springframework.util.ClassUtils;
 
-/** Native image hints for annotated methods, and for the parameter properties that lock names can read. */
-final class LockedAotProcessor implements BeanRegistrationAotProcessor {
+/** Native image hints for {@link Locked}, for its methods, and for the objects that lock names can read. */
+final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotProcessor {
     private final BindingReflectionHintsRegistrar properties = new BindingReflectionHintsRegistrar();
+
+    @Override
+    public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
+        hints.reflection()
+                .registerType(Locked.class, MemberCategory.INVOKE_DECLARED_METHODS)
+                .registerType(Locked.Several.class, MemberCategory.INVOKE_DECLARED_METHODS)
+                .registerType(LockNameTemplate.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+    }
 
     @Override
     public @Nullable BeanRegistrationAotContribution processAheadOfTime(RegisteredBean registeredBean) {

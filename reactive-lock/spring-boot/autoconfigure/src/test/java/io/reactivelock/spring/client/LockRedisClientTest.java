@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-class LettuceClientsTest {
+class LockRedisClientTest {
     @Test
     @DisplayName("G10: a Cluster client looks for the successor of a silent master")
     void refreshesPeriodically() {
         var factory = new LettuceConnectionFactory(new RedisClusterConfiguration(List.of("127.0.0.1:1")));
-        try (AbstractRedisClient client = LettuceClients.create(factory)) {
+        try (AbstractRedisClient client = LockRedisClient.createClient(factory)) {
             var refresh = ((ClusterClientOptions) client.getOptions()).getTopologyRefreshOptions();
 
             assertThat(refresh.isPeriodicRefreshEnabled()).isTrue();

@@ -1,0 +1,173 @@
+package io.reactivelock.spring.client;
+
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockClient;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.spi.LockBackend;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Analyzer that explains a failed startup: an unsuitable server, a missing schema, or a missing bean of this library.
+ * Boot loads it in every application, so it checks for an optional class before it uses that class.
+ */
+final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
+    private static final String REDIS_DETAILS =
+            "org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails";
+    private static final String GUARD = "io.reactivelock.fencing.FencingGuard";
+    private static final String R2DBC_GUARD = "io.reactivelock.fencing.r2dbc.R2dbcFencingGuard";
+    private static final String POOL = "io.r2dbc.spi.ConnectionFactory";
+
+    private final BeanFactory beans;
+    private final Environment environment;
+
+    /**
+     * The reason for a missing bean.
+     *
+     * @param description the end of a sentence
+     * @param action the remedy
+     */
+    private record Reason(String description, String action) {}
+
+    StartupFailureAnalyzer(BeanFactory beans, Environment environment) {
+        this.beans = beans;
+        this.environment = environment;
+    }
+
+    /** Runs before Boot's generic analyzer for missing beans. */
+    @Override
+    public int getOrder() {
+        return 0;
+    }
+
+    /** Explains the outermost known cause. Leaves an invalid property to Boot, which names the property's origin. */
+    @Override
+    public @Nullable FailureAnalysis analyze(Throwable failure) {
+        if (failure instanceof InvalidConfigurationPropertyValueException) {
+            return null;
+        }
+        FailureAnalysis analysis = explain(failure);
+        Throwable cause = failure.getCause();
+        return analysis == null && cause != null ? analyze(cause) : analysis;
+    }
+
+    private @Nullable FailureAnalysis explain(Throwable failure) {
+        if (failure instanceof StartupException known) {
+            return known.analysis();
+        }
+        if (failure instanceof NoSuchBeanDefinitionException missing) {
+            return missingBean(missing);
+        }
+        if (failure instanceof LockBackendException && isPresent(POOL)) {
+            return PostgresSchema.LOCKS.analyze(failure);
+        }
+        if (isPresent(POOL) && isPresent(GUARD) && failure instanceof FencingGuardException) {
+            return PostgresSchema.GUARD.analyze(failure);
+        }
+        return null;
+    }
+
+    private @Nullable FailureAnalysis missingBean(NoSuchBeanDefinitionException failure) {
+        Class<?> wanted = failure.getBeanType();
+        Reason reason = wanted == null ? null : reason(wanted);
+        if (wanted == null || reason == null) {
+            return null;
+        }
+        return new FailureAnalysis(
+                "A bean of type " + wanted.getName() + " is required, but none is available: " + reason.description(),
+                reason.action(),
+                failure);
+    }
+
+    private @Nullable Reason reason(Class<?> wanted) {
+        if (wanted == LockClient.class || wanted == LockBackend.class) {
+            return noLocks();
+        }
+        boolean isGuard = wanted.getName().equals(GUARD) || wanted.getName().equals(R2DBC_GUARD);
+        return isGuard && isPresent(R2DBC_GUARD) ? noGuard() : null;
+    }
+
+    private Reason noLocks() {
+        if (isOff("reactive-lock.enabled")) {
+            return new Reason(
+                    "reactive-lock.enabled is false.",
+                    "Remove that property, or define the bean in the application. To test without Redis, use"
+                            + " @AutoConfigureReactiveLock of reactive-lock-spring-boot-test.");
+        }
+        if (hasSeveral(LockBackend.class)) {
+            return noPrimary(
+                    LockBackend.class, "Mark one of them as @Primary, or define a LockClient bean of your own.");
+        }
+        if (!isPresent("io.reactivelock.redis.RedisLockBackend")) {
+            return withoutRedis();
+        }
+        return new Reason(
+                "no Redis address is configured.",
+                (isPresent(REDIS_DETAILS)
+                                ? "Boot's DataRedisAutoConfiguration was excluded or did not match. Enable it, or"
+                                : "Add the dependency org.springframework.boot:spring-boot-starter-data-redis-reactive, or")
+                        + " set reactive-lock.redis.url=redis://HOST:6379, or define a bean of type "
+                        + LockBackend.class.getName() + ". In a sliced test, add @AutoConfigureReactiveLock of"
+                        + " reactive-lock-spring-boot-test.");
+    }
+
+    private static Reason withoutRedis() {
+        if (isPresent("io.reactivelock.postgresql.PostgresLockBackend")) {
+            return new Reason(
+                    "locks in PostgreSQL need a single or @Primary bean of type io.r2dbc.spi.ConnectionFactory.",
+                    "Add the dependency org.springframework.boot:spring-boot-starter-data-r2dbc and set"
+                            + " spring.r2dbc.url. With JDBC or JPA, define a PostgresLockBackend bean instead.");
+        }
+        return new Reason(
+                "no backend is on the class path.",
+                "Add the dependency io.reactivelock:reactive-lock-spring-boot-starter, reactive-lock-redis or"
+                        + " reactive-lock-postgresql.");
+    }
+
+    private Reason noGuard() {
+        for (String property : List.of("reactive-lock.enabled", "reactive-lock.fencing.enabled")) {
+            if (isOff(property)) {
+                return new Reason(
+                        property + " is false.", "Remove that property, or define the bean in the application.");
+            }
+        }
+        if (hasSeveral(ConnectionFactory.class)) {
+            return noPrimary(
+                    ConnectionFactory.class,
+                    "Mark the guarded database's ConnectionFactory as @Primary, or define the guard with"
+                            + " R2dbcFencingGuard.create(pool).");
+        }
+        return new Reason(
+                "there is no bean of type " + POOL + ".",
+                "Add the dependency org.springframework.boot:spring-boot-starter-data-r2dbc, and set"
+                        + " spring.r2dbc.url=r2dbc:postgresql://HOST:5432/DATABASE, spring.r2dbc.username and"
+                        + " spring.r2dbc.password.");
+    }
+
+    private static Reason noPrimary(Class<?> type, String action) {
+        return new Reason("there are several beans of type " + type.getName() + ", and none is @Primary.", action);
+    }
+
+    private boolean isOff(String property) {
+        return !environment.getProperty(property, Boolean.class, true);
+    }
+
+    private boolean hasSeveral(Class<?> type) {
+        return beans instanceof ListableBeanFactory listable
+                && listable.getBeanNamesForType(type, true, false).length > 1;
+    }
+
+    private static boolean isPresent(String type) {
+        return ClassUtils.isPresent(type, ClassUtils.getDefaultClassLoader());
+    }
+}

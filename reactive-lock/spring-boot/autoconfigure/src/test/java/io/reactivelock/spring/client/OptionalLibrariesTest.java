@@ -1,0 +1,216 @@
+package io.reactivelock.spring.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.Lease;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.postgresql.PostgresLockBackend;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.client.ReactiveLockAutoConfiguration.ScriptHints;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.PostgresServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.beans.BeanUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.annotation.Configurations;
+import org.springframework.boot.context.annotation.ImportCandidates;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DeferredImportSelector;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.OverridingClassLoader;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.codec.ServerCodecConfigurer;
+import org.springframework.mock.http.server.reactive.MockServerHttpRequest;
+import org.springframework.mock.web.server.MockServerWebExchange;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.web.server.WebExceptionHandler;
+import reactor.core.publisher.Mono;
+
+/**
+ * Boot's {@code FilteredClassLoader} hides a library from conditions only, and this module's classes still link against
+ * it. These tests load the module again, so that each use of a hidden class fails as it does in an application.
+ */
+@DisplayName("Without optional libraries")
+class OptionalLibrariesTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final String MODULE = "io.reactivelock.spring.";
+
+    private static final List<String> ALL_BUT_WEBFLUX = List.of(
+            "io.lettuce.",
+            "io.micrometer.",
+            "io.r2dbc.",
+            "io.reactivelock.fencing.",
+            "io.reactivelock.micrometer.",
+            "io.reactivelock.postgresql.",
+            "io.reactivelock.recipes.",
+            "io.reactivelock.redis.",
+            "kotlin",
+            "org.springframework.boot.actuate.",
+            "org.springframework.boot.data.",
+            "org.springframework.boot.health.",
+            "org.springframework.boot.sql.",
+            "org.springframework.dao.",
+            "org.springframework.data.",
+            "org.springframework.r2dbc.",
+            "org.springframework.transaction.");
+
+    /** Loader that defines this module's classes itself, and cannot find the hidden packages. */
+    private static final class Without extends OverridingClassLoader {
+        private final List<String> hidden;
+
+        Without(List<String> hidden) {
+            super(OptionalLibrariesTest.class.getClassLoader());
+            this.hidden = hidden;
+        }
+
+        @Override
+        protected boolean isEligibleForOverriding(String className) {
+            return className.startsWith(MODULE);
+        }
+
+        @Override
+        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            if (hidden.stream().anyMatch(name::startsWith)) {
+                throw new ClassNotFoundException(name);
+            }
+            return super.loadClass(name, resolve);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @Import(ThisModule.class)
+    static class Application {}
+
+    /** Selector that imports by name, as Boot does. Reflection would skip a condition that names a missing class. */
+    static class ThisModule implements DeferredImportSelector {
+        @Override
+        public String[] selectImports(AnnotationMetadata metadata) {
+            Class<?>[] configurations = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+                    .filter(name -> name.startsWith(MODULE))
+                    .map(name -> ClassUtils.resolveClassName(name, null))
+                    .toArray(Class<?>[]::new);
+            return Stream.of(Configurations.getClasses(AutoConfigurations.of(configurations)))
+                    .map(Class::getName)
+                    .toArray(String[]::new);
+        }
+    }
+
+    public static class Shop implements Supplier<Mono<String>> {
+        @Override
+        @Locked(name = "item", onBusy = Locked.OnBusy.FAIL)
+        public Mono<String> get() {
+            return Mono.deferContextual(
+                    context -> Mono.justOrEmpty(Lease.current(context).map(Lease::name)));
+        }
+    }
+
+    @Test
+    @DisplayName("a method takes its lock, and a failure becomes a problem detail")
+    void locksAndProblems() {
+        Without loader = new Without(ALL_BUT_WEBFLUX);
+        application(loader)
+                .withBean(LockBackend.class, InMemoryLockBackend::create)
+                .withBean(ServerCodecConfigurer.class, ServerCodecConfigurer::create)
+                .withBean("shop", ClassUtils.resolveClassName(Shop.class.getName(), loader))
+                .run(context -> {
+                    Mono<?> sale =
+                            (Mono<?>) context.getBean("shop", Supplier.class).get();
+                    assertThat(sale.block(PATIENCE)).isEqualTo("item");
+
+                    WebExceptionHandler problems = context.getBean(WebExceptionHandler.class);
+                    assertThat(problems.getClass().getClassLoader()).isSameAs(loader);
+                    MockServerWebExchange exchange = MockServerWebExchange.from(MockServerHttpRequest.get("/"));
+                    RuntimeException other = new IllegalStateException("not about locks");
+                    assertThatThrownBy(() -> problems.handle(exchange, other).block(PATIENCE))
+                            .isSameAs(other);
+                    problems.handle(exchange, new LockTimeoutException("item", Duration.ZERO, null))
+                            .block(PATIENCE);
+                    assertThat(exchange.getResponse().getStatusCode()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
+                });
+    }
+
+    @Test
+    @DisplayName("a missing client is explained, also behind other exceptions")
+    void missingClient() {
+        List<String> all = Stream.concat(ALL_BUT_WEBFLUX.stream(), Stream.of("org.springframework.web.reactive."))
+                .toList();
+        application(new Without(all)).run(context -> {
+            Throwable missing = new NoSuchBeanDefinitionException(LockClient.class);
+            Throwable failure = new IllegalStateException(
+                    new LockBackendException("item", LockBackendException.Kind.PERMANENT, "failed", missing));
+
+            assertThat(analysis(context, failure).getDescription()).contains("no backend is on the class path");
+        });
+    }
+
+    @Test
+    @DisplayName("a missing lock schema is found and explained without the guard")
+    void lockSchemaWithoutGuard() {
+        ConnectionFactory pool = ConnectionFactories.get(PostgresServer.shared().r2dbcUrl() + "?schema=none");
+        application(new Without(List.of("io.reactivelock.fencing.", "io.reactivelock.redis.", "io.lettuce.")))
+                .withBean(
+                        LockBackend.class,
+                        () -> PostgresLockBackend.create(pool).replyTimeout(PATIENCE))
+                .run(context -> {
+                    ApplicationReadyEvent ready =
+                            new ApplicationReadyEvent(new SpringApplication(), new String[0], context, null);
+
+                    assertThatThrownBy(() -> context.publishEvent(ready))
+                            .satisfies(failure -> assertThat(
+                                            analysis(context, failure).getDescription())
+                                    .contains("The schema of the locks is missing"));
+                });
+    }
+
+    @Test
+    @DisplayName("AOT processing registers the scripts")
+    void scriptHints() throws ClassNotFoundException {
+        Class<?> type = new Without(ALL_BUT_WEBFLUX).loadClass(ScriptHints.class.getName());
+        RuntimeHints hints = new RuntimeHints();
+
+        ((RuntimeHintsRegistrar) BeanUtils.instantiateClass(type)).registerHints(hints, null);
+
+        assertThat(hints.resources().resourcePatternHints()).isNotEmpty();
+    }
+
+    private static ReactiveWebApplicationContextRunner application(ClassLoader loader) {
+        return new ReactiveWebApplicationContextRunner()
+                .withClassLoader(loader)
+                .withUserConfiguration(Application.class);
+    }
+
+    private static FailureAnalysis analysis(ConfigurableApplicationContext context, Throwable failure)
+            throws ReflectiveOperationException {
+        Class<?> type = ClassUtils.forName(StartupFailureAnalyzer.class.getName(), context.getClassLoader());
+        FailureAnalyzer analyzer =
+                (FailureAnalyzer) ReflectionUtils.accessibleConstructor(type, BeanFactory.class, Environment.class)
+                        .newInstance(context.getBeanFactory(), context.getEnvironment());
+        return Objects.requireNonNull(analyzer.analyze(failure), "no analysis");
+    }
+}
