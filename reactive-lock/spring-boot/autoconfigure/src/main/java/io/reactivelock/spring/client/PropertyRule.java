@@ -32,7 +32,8 @@ final class PropertyRule {
 
     static InvalidConfigurationPropertyValueException broken(String name, Object value, String rule, Throwable cause) {
         var broken = new InvalidConfigurationPropertyValueException(name, value, sentence(rule));
-        broken.initCause(cause);
+        // This constructor fixes the cause at null, so initCause would throw.
+        broken.addSuppressed(cause);
         return broken;
     }
 

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
-import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.core.Ordered;
@@ -50,12 +49,9 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
         return 0;
     }
 
-    /** Explains the outermost known cause. Leaves an invalid property to Boot, which names the property's origin. */
+    /** Explains the outermost known cause. */
     @Override
     public @Nullable FailureAnalysis analyze(Throwable failure) {
-        if (failure instanceof InvalidConfigurationPropertyValueException) {
-            return null;
-        }
         FailureAnalysis analysis = explain(failure);
         Throwable cause = failure.getCause();
         return analysis == null && cause != null ? analyze(cause) : analysis;

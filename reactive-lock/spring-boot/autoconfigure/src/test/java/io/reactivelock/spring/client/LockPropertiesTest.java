@@ -297,6 +297,7 @@ class LockPropertiesTest {
             assertThat(refusal.getName()).isEqualTo("reactive-lock." + name);
             assertThat(String.valueOf(refusal.getValue())).isEqualTo(value);
             assertThat(refusal.getReason()).contains(rule).endsWith(".");
+            assertThat(context).getFailure().hasMessageNotContaining("Can't overwrite cause");
         };
     }
 }
