@@ -49,9 +49,9 @@ public final class GathererRaces {
 
         private final CompletableFuture<StatefulRedisConnection<String, String>> connection = new CompletableFuture<>();
         private final CommandBatcher gatherer = new CommandBatcher(
-                LazyConnection.opened("a server", () -> connection),
+                LazyConnection.owned("a server", () -> connection),
                 MasterCheck.trusting(),
-                new ScriptKeys(new AtomicReference<>(RedisTopology.ONE_MASTER), "races", null),
+                ScriptKeys.ofLocks(new AtomicReference<>(RedisTopology.ONE_MASTER), "races", null),
                 SCRIPT);
         private final Caller first = new Caller();
         private final Caller second = new Caller();
@@ -65,7 +65,7 @@ public final class GathererRaces {
         }
 
         private void ask(Caller caller) {
-            Request.of(gatherer, new Operation.Release("races", "a", new Holder(1, 1)))
+            LockCommand.of(gatherer, LockCommand.Template.of("", ScriptFormat::isDone), "a", new Holder(1, 1))
                     .subscribe(caller);
         }
 

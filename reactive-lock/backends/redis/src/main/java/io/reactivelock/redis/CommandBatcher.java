@@ -2,7 +2,9 @@ package io.reactivelock.redis;
 
 import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.api.StatefulConnection;
-import io.reactivelock.redis.Request.PendingCommand;
+import io.lettuce.core.protocol.AsyncCommand;
+import io.reactivelock.redis.LockCommand.Pending;
+import io.reactivelock.redis.ScriptKeys.Scope;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -15,48 +17,45 @@ import org.jspecify.annotations.Nullable;
 import reactor.util.concurrent.Queues;
 
 /**
- * Sends commands in the order in which they are submitted, several to one script call. While few calls are in flight, a command
- * leaves at once. While many are, commands wait and leave together when the next answer arrives. So a lone command is never delayed,
- * and the busier the connection, the fewer the calls.
+ * Sends commands in the order of their submission, in batches. While few batches are in flight, a command is sent at
+ * once. Otherwise commands wait for the next reply and are then sent together. So a lone command is never delayed, and
+ * a busy connection makes few calls.
  *
- * <p>Commands that are submitted while answers are delivered (a release in a lease's {@code onNext}, for example) leave together once
- * all of these answers are delivered.
+ * <p>One thread at a time sends, in a drain loop, and takes over the commands that other threads submit meanwhile.
+ * Steps that can call a subscriber are collected as callbacks, and run after the loop. Commands that a subscriber
+ * submits during a delivery, such as a release in {@code onNext}, are sent together when the delivery ends.
  */
-final class CommandBatcher implements ScriptCall.Owner {
+final class CommandBatcher {
+    final ScriptKeys keys;
     private final LazyConnection<? extends StatefulConnection<String, String>> connection;
     private final MasterCheck master;
-    private final ScriptKeys keys;
     private final RedisScript script;
 
-    private final Queue<PendingCommand<?>> submitted =
-            Queues.<PendingCommand<?>>unboundedMultiproducer().get();
-
-    /** The calls that the server rejected without running them, and that are sent again in another form. */
+    private final Queue<Pending<?>> submitted =
+            Queues.<Pending<?>>unboundedMultiproducer().get();
     private final Queue<Rejected> rejected = new ConcurrentLinkedQueue<>();
-
-    private final AtomicReference<@Nullable Throwable> notConnected = new AtomicReference<>();
+    private final AtomicReference<@Nullable Throwable> connectFailure = new AtomicReference<>();
     private final AtomicInteger inFlight = new AtomicInteger();
 
-    /** The thread that raises it from 0 sends, also what other threads submit meanwhile. */
-    private final AtomicInteger sending = new AtomicInteger();
+    /** The drain loop's work counter. The thread that raises it from 0 is the sender. */
+    private final AtomicInteger sendRequests = new AtomicInteger();
 
-    /** Used by the sending thread only. */
-    private final Deque<PendingCommand<?>> next = new ArrayDeque<>();
-
-    /** Used by the sending thread only: the calls that may not be written yet, all of them sent by the last sender. */
-    private final Deque<ScriptCall> unwritten = new ArrayDeque<>();
-
+    // The sender alone uses these three. All unwritten batches are from lastSender.
+    private final Deque<Pending<?>> waiting = new ArrayDeque<>();
+    private final Deque<CommandBatch> unwritten = new ArrayDeque<>();
     private @Nullable Thread lastSender;
 
     private volatile boolean connecting;
     private volatile @Nullable Thread delivering;
 
     /**
-     * @param narrower the keys to declare next; null if the server did not know the script
+     * A batch that the server has rejected without running it, so that it is safe to repeat.
+     *
+     * @param narrower the keys to declare next time; null if the server did not know the script
      */
-    private record Rejected(ScriptCall call, ScriptKeys.@Nullable Scope narrower) {
-        List<ScriptCall> repeats(RedisScript script) {
-            return narrower == null ? List.of(call.inFull(script)) : call.split(narrower);
+    private record Rejected(CommandBatch batch, @Nullable Scope narrower) {
+        List<CommandBatch> retries() {
+            return narrower == null ? List.of(batch.withScriptText()) : batch.split(narrower);
         }
     }
 
@@ -71,121 +70,101 @@ final class CommandBatcher implements ScriptCall.Owner {
         this.script = script;
     }
 
-    /** Classifies the failure of a command, and leaves a server that rejects writes. */
+    void submit(Pending<?> pending) {
+        submitted.offer(pending);
+        drain();
+    }
+
+    /** Classifies a command's failure, and reports it to the connection, which leaves a server that rejects writes. */
     Throwable failure(String lockName, Throwable error) {
         connection.failed(error);
         return RedisErrors.map(lockName, connection.server(), error);
     }
 
-    void submit(PendingCommand<?> pending) {
-        submitted.offer(pending);
-        drain();
-    }
-
-    /** Lettuce may refuse a call and answer at once. Subscribers hear of it only after the sending is done. */
     private void drain() {
         if (delivering == Thread.currentThread()) {
             return;
         }
-        for (List<Runnable> consequences = send(); !consequences.isEmpty(); consequences = send()) {
-            List<Runnable> all = consequences;
-            deliver(() -> all.forEach(Runnable::run));
+        for (List<Runnable> callbacks = sendLoop(); !callbacks.isEmpty(); callbacks = sendLoop()) {
+            delivering = Thread.currentThread();
+            try {
+                callbacks.forEach(Runnable::run);
+            } finally {
+                delivering = null;
+            }
         }
     }
 
-    private void deliver(Runnable delivery) {
-        delivering = Thread.currentThread();
-        try {
-            delivery.run();
-        } finally {
-            delivering = null;
-        }
-    }
-
-    private List<Runnable> send() {
-        List<Runnable> consequences = List.of();
-        if (sending.getAndIncrement() == 0) {
+    /** Sends, unless another thread is the sender. Returns the callbacks to run. */
+    private List<Runnable> sendLoop() {
+        List<Runnable> callbacks = List.of();
+        if (sendRequests.getAndIncrement() == 0) {
             int seen = 1;
             do {
-                if (hasWaiting()) {
-                    consequences = consequences.isEmpty() ? new ArrayList<>(1) : consequences;
-                    sendWaiting(consequences);
+                if (hasWork()) {
+                    callbacks = callbacks.isEmpty() ? new ArrayList<>(1) : callbacks;
+                    sendOrFail(callbacks);
                 }
-                seen = sending.addAndGet(-seen);
+                seen = sendRequests.addAndGet(-seen);
             } while (seen != 0);
         }
-        return consequences;
+        return callbacks;
     }
 
-    private boolean hasWaiting() {
-        return !submitted.isEmpty() || !next.isEmpty() || !rejected.isEmpty() || notConnected.get() != null;
+    private boolean hasWork() {
+        return !submitted.isEmpty() || !waiting.isEmpty() || !rejected.isEmpty() || connectFailure.get() != null;
     }
 
-    private void sendWaiting(List<Runnable> consequences) {
-        for (PendingCommand<?> pending = submitted.poll(); pending != null; pending = submitted.poll()) {
-            next.add(pending);
+    private void sendOrFail(List<Runnable> callbacks) {
+        for (Pending<?> pending = submitted.poll(); pending != null; pending = submitted.poll()) {
+            waiting.add(pending);
         }
-        Throwable failure = notConnected.getAndSet(null);
+        Throwable failure = connectFailure.getAndSet(null);
         if (failure != null) {
-            List<PendingCommand<?>> failed = List.copyOf(next);
-            next.clear();
-            consequences.add(() -> failed.forEach(pending -> pending.fail(failure)));
+            failWaiting(failure, callbacks);
         }
-        if ((next.isEmpty() && rejected.isEmpty()) || wouldOvertake()) {
+        if ((waiting.isEmpty() && rejected.isEmpty()) || wouldOvertake()) {
             return;
         }
         StatefulConnection<String, String> opened = connection.opened();
         if (opened == null) {
             if (!connecting) {
                 connecting = true;
-                consequences.add(this::connect);
+                callbacks.add(this::connect);
             }
             return;
         }
         Throwable refusal = master.refusal(opened);
-        if (refusal != null) {
+        if (refusal == null) {
+            sendRetries(opened, callbacks);
+            sendWaiting(opened, callbacks);
+        } else {
             connection.expectReply();
-            consequences.add(unsent(connection.explain(opened, refusal)));
-            return;
+            failAll(connection.explain(opened, refusal), callbacks);
         }
-        for (Rejected last = rejected.poll(); last != null; last = rejected.poll()) {
-            last.repeats(script).forEach(call -> send(call, opened, consequences));
-        }
-        RedisTopology topology = keys.topology();
-        while (!next.isEmpty()
-                && (inFlight.get() < topology.callsInFlight || next.size() >= topology.operationsPerCall)) {
-            ScriptCall call = new ScriptCall(
-                    this, script.digest(), topology.scope(), Math.min(next.size(), topology.operationsPerCall));
-            while (call.size() < topology.operationsPerCall && !next.isEmpty()) {
-                call.add(next.remove());
-            }
-            send(call, opened, consequences);
+    }
+
+    private void failWaiting(Throwable reason, List<Runnable> callbacks) {
+        List<Pending<?>> failed = List.copyOf(waiting);
+        waiting.clear();
+        callbacks.add(() -> failed.forEach(pending -> pending.fail(reason)));
+    }
+
+    /** Lettuce would buffer the calls until it reconnects, so a long outage would fill the memory. (G7) */
+    private void failAll(Throwable reason, List<Runnable> callbacks) {
+        failWaiting(reason, callbacks);
+        for (Rejected next = rejected.poll(); next != null; next = rejected.poll()) {
+            CommandBatch batch = next.batch();
+            callbacks.add(() -> batch.fail(reason));
         }
     }
 
     /**
-     * Lettuce would keep what is sent now until it has connected again: an outage would fill the memory with what nobody waits for. So
-     * nothing stays here, neither what was not sent yet nor what the server did not know.
-     */
-    private Runnable unsent(Throwable reason) {
-        List<PendingCommand<?>> commands = List.copyOf(next);
-        next.clear();
-        List<ScriptCall> calls = new ArrayList<>();
-        for (Rejected last = rejected.poll(); last != null; last = rejected.poll()) {
-            calls.add(last.call());
-        }
-        return () -> {
-            commands.forEach(pending -> pending.fail(reason));
-            calls.forEach(call -> call.fail(reason));
-        };
-    }
-
-    /**
-     * Netty writes at once what its own thread sends, and queues what other threads send. So a thread sends only behind its own
-     * calls, or behind calls that are written; otherwise the end of one of those calls resumes the sending. // A4
+     * Netty writes a call from its own thread at once, but queues a call from any other thread. So a thread may send
+     * only after its own batches, or after batches that are written. Otherwise the next reply resumes the sending. (A4)
      */
     private boolean wouldOvertake() {
-        ScriptCall first = unwritten.peek();
+        CommandBatch first = unwritten.peek();
         while (first != null && first.isWritten()) {
             unwritten.remove();
             first = unwritten.peek();
@@ -193,71 +172,97 @@ final class CommandBatcher implements ScriptCall.Owner {
         return first != null && lastSender != Thread.currentThread();
     }
 
-    private void send(ScriptCall call, StatefulConnection<String, String> opened, List<Runnable> consequences) {
-        if (call.size() > 0) {
-            inFlight.incrementAndGet();
-            connection.expectReply();
-            Throwable refused = call.send(opened, keys);
-            if (refused != null) {
-                consequences.add(() -> settle(call, null, refused));
-                return;
-            }
-            if (keys.topology().isOrdered()) {
-                unwritten.add(call);
-                lastSender = Thread.currentThread();
-            }
-            consequences.add(call::awaitEnd);
+    private void sendRetries(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
+        for (Rejected next = rejected.poll(); next != null; next = rejected.poll()) {
+            next.retries().forEach(batch -> send(batch, opened, callbacks));
         }
     }
 
-    private void connect() {
-        connection.get().subscribe(opened -> {}, this::connectFailed, this::connected);
+    private void sendWaiting(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
+        RedisTopology topology = keys.topology();
+        int maxSize = topology.maxBatchSize;
+        while (!waiting.isEmpty() && (inFlight.get() < topology.maxBatchesInFlight || waiting.size() >= maxSize)) {
+            CommandBatch batch =
+                    new CommandBatch(script, true, keys, topology.scope(), Math.min(waiting.size(), maxSize));
+            while (batch.size() < maxSize && !waiting.isEmpty()) {
+                batch.include(waiting.remove());
+            }
+            send(batch, opened, callbacks);
+        }
     }
 
-    private void connected() {
+    @SuppressWarnings("CatchingUnchecked") // even after an Error of the driver, the commands need an answer
+    private void send(CommandBatch batch, StatefulConnection<String, String> opened, List<Runnable> callbacks) {
+        if (batch.size() == 0) {
+            return;
+        }
+        inFlight.incrementAndGet();
+        connection.expectReply();
+        AsyncCommand<String, String, String> call;
+        try {
+            call = batch.send(opened);
+        } catch (Throwable refused) {
+            callbacks.add(() -> settle(batch, null, refused));
+            return;
+        }
+        if (keys.topology().isOrdered()) {
+            unwritten.add(batch);
+            lastSender = Thread.currentThread();
+        }
+        // The call may have ended already, and then onComplete delivers at once.
+        callbacks.add(() -> call.onComplete((reply, error) -> ended(batch, reply, error)));
+    }
+
+    private void connect() {
+        connection.get().subscribe(opened -> {}, this::connectFailed, this::connectEnded);
+    }
+
+    private void connectFailed(Throwable error) {
+        connectFailure.set(error);
+        connectEnded();
+    }
+
+    private void connectEnded() {
         connecting = false;
         drain();
     }
 
-    private void connectFailed(Throwable error) {
-        notConnected.set(error);
-        connected();
-    }
-
-    @Override
-    public void ended(ScriptCall call, @Nullable String reply, @Nullable Throwable error) {
-        connection.ended(call.sentOn(), error);
+    private void ended(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
+        connection.ended(batch.connection(), error);
         if (reply == null || master.isMaster()) {
-            settle(call, reply, error);
+            settle(batch, reply, error);
         } else {
-            master.vouch(reply).subscribe(counts -> settle(call, counts, null), e -> settle(call, null, e));
+            master.confirm(reply).subscribe(valid -> settle(batch, valid, null), e -> settle(batch, null, e));
         }
     }
 
-    private void settle(ScriptCall call, @Nullable String reply, @Nullable Throwable error) {
-        ScriptKeys.Scope narrower = error == null ? null : keys.narrow(call.scope, error);
+    /** Queues a rejected batch for a retry, or delivers its outcome. Then sends the commands that have waited. */
+    private void settle(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
+        Scope narrower = error == null ? null : keys.narrow(batch.scope, error);
         inFlight.decrementAndGet();
-        if (error instanceof RedisNoScriptException) {
-            rejected.add(new Rejected(call, null));
-            drain();
-        } else if (narrower != null) {
-            rejected.add(new Rejected(call, narrower));
-            drain();
+        if (error instanceof RedisNoScriptException || narrower != null) {
+            rejected.add(new Rejected(batch, narrower));
         } else if (delivering == Thread.currentThread()) {
-            deliver(call, reply, error);
+            deliver(batch, reply, error);
+            return; // the enclosing delivery drains
         } else {
-            deliver(() -> deliver(call, reply, error));
-            drain();
+            delivering = Thread.currentThread();
+            try {
+                deliver(batch, reply, error);
+            } finally {
+                delivering = null;
+            }
         }
+        drain();
     }
 
-    private void deliver(ScriptCall call, @Nullable String reply, @Nullable Throwable error) {
-        if (connection.isReplaced(call.sentOn())) {
-            call.fail(RedisErrors.replaced());
+    private void deliver(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
+        if (connection.isReplaced(batch.connection())) {
+            batch.fail(RedisErrors.replaced());
         } else if (reply != null) {
-            call.deliver(reply);
+            batch.complete(reply);
         } else {
-            call.fail(error == null ? new IllegalStateException("Redis answered nothing") : error);
+            batch.fail(error == null ? new IllegalStateException("Redis answered nothing") : error);
         }
     }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** Warns of a server that may drop locks when its memory is full. // D5 */
+/** Warns of a server that may drop locks when its memory is full. (D5) */
 final class EvictionWarning {
     private static final Logger LOG = Loggers.getLogger(EvictionWarning.class);
 
@@ -17,19 +17,19 @@ final class EvictionWarning {
 
     private EvictionWarning() {}
 
-    /** Asks the server, without waiting for the answer. One that does not tell is not asked again. */
-    static void ask(StatefulConnection<String, String> connection) {
+    /** Asks for the eviction policy once, without waiting for the reply. */
+    static void check(StatefulConnection<String, String> connection) {
         RedisScript.send(connection, CommandType.INFO, () -> RedisScript.args().add("memory"))
                 .mapNotNull(EvictionWarning::policy)
                 .subscribe(
                         policy -> LOG.warn(
-                                "Redis evicts keys when its memory is full (maxmemory-policy {}), locks that are held among them."
-                                        + " Use noeviction, or a Redis of its own for locks",
+                                "Redis may evict held locks when its memory is full (maxmemory-policy {})."
+                                        + " Use noeviction, or a separate Redis for locks",
                                 policy),
-                        e -> LOG.debug("Redis does not tell its maxmemory-policy", e));
+                        e -> LOG.debug("Redis did not report its maxmemory-policy", e));
     }
 
-    /** Returns the policy by which locks may be evicted; null where none can be. */
+    /** Returns the eviction policy, or null if the server never evicts keys. */
     static @Nullable String policy(String info) {
         Matcher policy = POLICY.matcher(info);
         return MAX_MEMORY.matcher(info).find() && policy.find() ? policy.group(1) : null;

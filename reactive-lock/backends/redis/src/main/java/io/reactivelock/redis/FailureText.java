@@ -8,16 +8,16 @@ import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** What messages quote of a failure: the address and the driver's words, short and without passwords. */
+/** Quotes a server's address and the driver's messages, shortened and without passwords. */
 final class FailureText {
     private static final int LONGEST_QUOTE = 200;
 
-    /** What an unknown command was sent with: of AUTH that is a password. */
+    /** Redis echoes the arguments of an unknown command. For AUTH, they contain the password. */
     private static final Pattern ARGUMENTS = Pattern.compile(",? with args beginning with.*", Pattern.DOTALL);
 
     private FailureText() {}
 
-    /** Where a URI leads, without user and password. */
+    /** Returns the address of a URI, without user and password. */
     static String address(RedisURI uri) {
         if (!uri.getSentinels().isEmpty()) {
             return uri.getSentinels().stream()
@@ -28,9 +28,9 @@ final class FailureText {
     }
 
     /**
-     * The messages of all causes, each once: the first ones know an address, and the last one the reason.
+     * Joins the distinct messages of all causes. The outer ones name the address, and the innermost the reason.
      *
-     * @param server the address, or empty where only the user's client knows it
+     * @param server the address, or empty if only the user's client knows it
      */
     static String of(String server, Throwable failure) {
         List<String> messages = new ArrayList<>();

@@ -7,6 +7,7 @@ import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.protocol.CommandType;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -20,12 +21,12 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * A connection that is opened when it is first needed: one attempt at a time, shared by all who wait for it, kept on success and
- * made anew after a failure. A waiter that cancels leaves the attempt to the others.
+ * A connection that opens on first use. All callers share one attempt, which goes on if a caller cancels. After a
+ * failure, the next caller starts a new attempt.
  *
- * <p>A {@link #replaceable} connection gets a successor when its {@link ReplyWatchdog} asks for one. The old
- * connection serves until the successor has reached a master. Attempts may overlap, because an attempt hangs for as long
- * as the name leads to a frozen server. (G10)
+ * <p>After {@link #replaceTogether}, a connection gets a successor when its {@link ReplyWatchdog} asks for one.
+ * The old connection serves until the successor has reached a master. These attempts may overlap, because an attempt
+ * hangs for as long as the host name leads to a frozen server. (G10)
  */
 final class LazyConnection<C extends StatefulConnection<String, String>> {
     private static final Logger LOG = Loggers.getLogger(LazyConnection.class);
@@ -51,12 +52,12 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
         this.server = server;
     }
 
-    /** The same, where the connection is also given to the action when it is open. */
+    /** Returns a copy that runs the action on each connection that it opens, before any caller gets it. */
     LazyConnection<C> whenOpened(Consumer<? super C> action) {
         return new LazyConnection<>(open, action, owned, server);
     }
 
-    /** The same, opened only once an attempt to open the other one has ended, be it in vain. */
+    /** Returns a copy that opens only after the other connection has opened, or has failed to. */
     LazyConnection<C> after(LazyConnection<?> other) {
         return new LazyConnection<>(
                 () -> other.future()
@@ -68,23 +69,24 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
     }
 
     /**
-     * A connection of our own, closed by us.
+     * Creates a connection that the backend opens and closes.
      *
      * @param server as {@link #server()} returns it
      */
-    static <C extends StatefulConnection<String, String>> LazyConnection<C> opened(
+    static <C extends StatefulConnection<String, String>> LazyConnection<C> owned(
             String server, Supplier<? extends CompletionStage<? extends C>> open) {
         return new LazyConnection<>(open, opened -> {}, true, server);
     }
 
-    /** The user's connection, closed by the user. */
+    /** Wraps the user's connection, which the backend never closes or replaces. */
     static <C extends StatefulConnection<String, String>> LazyConnection<C> given(C connection) {
+        Objects.requireNonNull(connection, "connection");
         return new LazyConnection<>(
                 () -> CompletableFuture.completedFuture(connection), opened -> {}, false, RedisErrors.UNNAMED);
     }
 
-    /** Lets our own connections to one server leave it together. To be called before they are opened. */
-    static void replaceable(List<LazyConnection<?>> group) {
+    /** Makes the owned connections replaceable: if one leaves the server, all follow. Call it before they open. */
+    static void replaceTogether(List<LazyConnection<?>> group) {
         group.stream().filter(member -> member.owned).forEach(member -> member.group = group);
     }
 
@@ -111,6 +113,7 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
                 });
     }
 
+    /** Starts the watchdog, which then needs a reply in time. */
     void expectReply() {
         Watched now = watched;
         if (now != null) {
@@ -128,9 +131,10 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
         }
     }
 
+    /** Looks for the master if the error comes from a replica. */
     void failed(Throwable error) {
         Watched now = watched;
-        if (now != null && RedisErrors.isOfReplica(error)) {
+        if (now != null && RedisErrors.isFromReplica(error)) {
             now.watchdog.rejected();
         }
     }
@@ -154,7 +158,7 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
         return now.connection == used ? now.replaced.asMono() : Mono.empty();
     }
 
-    /** Returns the address for messages, without a password; empty where only the user's client knows it. */
+    /** Returns the address for messages, without a password; empty if only the user's client knows it. */
     String server() {
         return server;
     }
@@ -188,7 +192,7 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
         CompletionStage<? extends C> opening;
         try {
             opening = open.get();
-        } catch (Throwable e) { // an Error as well, for others wait for this attempt
+        } catch (Throwable e) { // even an Error must end the attempt, because callers wait for it
             attempt.completeExceptionally(RedisConnectionException.create(e));
             return;
         }
@@ -207,7 +211,7 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
         }
         try {
             prepare.accept(connection);
-        } catch (Throwable e) { // an Error as well, for others wait for this attempt
+        } catch (Throwable e) { // even an Error must end the attempt, because callers wait for it
             attempt.completeExceptionally(RedisConnectionException.create(e));
             return;
         }
@@ -226,7 +230,7 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
                 return Mono.empty();
             }
             return Mono.fromFuture(last, true)
-                    // an attempt that failed left nothing to close, and has told those who waited for it
+                    // A failed attempt has left nothing to close, and its callers got the error.
                     .onErrorComplete()
                     .flatMap(connection -> Mono.fromFuture(connection.closeAsync()));
         });
@@ -262,12 +266,12 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
             }
             Mono.<C>fromCompletionStage(open)
                     .flatMap(next -> MasterCheck.reachesMaster(next)
-                            .map(isMaster -> isMaster && handOver(next) ? connection : next))
+                            .map(isMaster -> isMaster && switchTo(next) ? connection : next))
                     .flatMap(unused -> Mono.fromFuture(unused.closeAsync()))
                     .subscribe(null, e -> LOG.debug("The connection to Redis could not be replaced yet", e));
         }
 
-        private boolean handOver(C next) {
+        private boolean switchTo(C next) {
             CompletableFuture<C> successor = new CompletableFuture<>();
             if (!watchdog.needsSuccessor() || !current.compareAndSet(attempt, successor)) {
                 return false;

@@ -1,6 +1,5 @@
 package io.reactivelock.redis;
 
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,21 +9,13 @@ import org.jspecify.annotations.Nullable;
  * @param renew renews leases, with the arguments and replies of {@code renew.lua}
  */
 record LockScripts(RedisScript lock, RedisScript renew) {
-    private static final Pattern KEY_PREFIX = Pattern.compile("[A-Za-z0-9._:-]{1,64}");
     private static final LockScripts CURRENT =
             new LockScripts(RedisScript.load("lock.lua"), RedisScript.load("renew.lua"));
 
-    /** Checks the prefixes. With a legacy prefix, the bridge scripts wrap the usual scripts, which run unchanged. */
-    static LockScripts of(String keyPrefix, @Nullable String legacyKeyPrefix) {
-        check(keyPrefix);
+    /** Returns the usual scripts. With a legacy prefix, the bridge scripts wrap them, and they run unchanged. */
+    static LockScripts of(@Nullable String legacyKeyPrefix) {
         if (legacyKeyPrefix == null) {
             return CURRENT;
-        }
-        check(legacyKeyPrefix); // also makes it safe in a Lua string
-        if (legacyKeyPrefix.equals(keyPrefix)) {
-            throw new IllegalArgumentException("the key prefix must differ from the legacy key prefix '" + keyPrefix
-                    + "', or both formats would share their queue keys; first set a key prefix such as '" + keyPrefix
-                    + ":v2'");
         }
         String prefix = "local LEGACY_PREFIX = '" + legacyKeyPrefix + "'\n";
         return new LockScripts(
@@ -39,12 +30,5 @@ record LockScripts(RedisScript lock, RedisScript renew) {
 
     private static String function(String signature, String resource) {
         return "local function " + signature + "\n" + RedisScript.source(resource) + "\nend\n";
-    }
-
-    private static void check(String keyPrefix) {
-        if (!KEY_PREFIX.matcher(keyPrefix).matches()) {
-            throw new IllegalArgumentException(
-                    "a key prefix has 1 to 64 letters, digits and . _ : -, unlike '%.200s'".formatted(keyPrefix));
-        }
     }
 }

@@ -12,42 +12,42 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Refuses what a replica answers. Most say READONLY by themselves; one with {@code replica-read-only no} takes every write, keeps it to
- * itself and loses it. So each connection is asked what it reaches, as it is opened and after each reconnect, and no answer on it
- * counts before that is known. A server that does not tell, as its access lists may have it, is taken for a master. // A8
+ * Rejects the replies of a writable replica. A normal replica answers READONLY, but with {@code replica-read-only no}
+ * it accepts writes and later loses them. So this check asks for the server's role after each connect and reconnect,
+ * and no reply counts until the role is known. A server that refuses INFO counts as a master. (A8)
  *
- * <p>Whatever is not a master is asked again when it is to be used, for it may become one without breaking its connections.
+ * <p>A replica is asked again at each use, because a promotion does not close its connections.
  */
 final class MasterCheck implements RedisConnectionStateListener {
-    private enum Server {
+    private enum Role {
         MASTER,
         WRITABLE_REPLICA,
-        /** The connection broke before it was told. */
+        /** The connection broke before the reply came. */
         UNKNOWN
     }
 
-    private final boolean asks;
+    private final boolean enabled;
 
-    /** The answer, once it is there, for as long as the connection lasts. */
-    private volatile CompletableFuture<Server> server = new CompletableFuture<>();
+    /** The role of the connected server; incomplete until the server has replied. */
+    private volatile CompletableFuture<Role> role = new CompletableFuture<>();
 
     private volatile @Nullable StatefulConnection<String, String> watched;
 
     /** The predecessor of the watched connection. Its end says nothing about the new server. */
     private volatile @Nullable Object retired;
 
-    private MasterCheck(boolean asks) {
-        this.asks = asks;
+    private MasterCheck(boolean enabled) {
+        this.enabled = enabled;
     }
 
     static MasterCheck of(RedisTopology topology) {
         return topology == RedisTopology.ONE_MASTER ? new MasterCheck(true) : trusting();
     }
 
-    /** Asks nobody: a replica of a Cluster redirects whatever it is asked. */
+    /** Returns a check that never asks. A replica in a Cluster redirects every write. */
     static MasterCheck trusting() {
         MasterCheck trusting = new MasterCheck(false);
-        trusting.server.complete(Server.MASTER);
+        trusting.role.complete(Role.MASTER);
         return trusting;
     }
 
@@ -60,9 +60,9 @@ final class MasterCheck implements RedisConnectionStateListener {
                 .onErrorResume(e -> Mono.just(e instanceof RedisCommandExecutionException));
     }
 
-    /** To be called as the connection is opened, before anything is sent on it. */
+    /** Starts to check a connection. Call it before the first command is sent. */
     void watch(StatefulConnection<String, String> connection) {
-        if (asks) {
+        if (enabled) {
             stop();
             retired = watched;
             watched = connection;
@@ -88,68 +88,67 @@ final class MasterCheck implements RedisConnectionStateListener {
 
     @Override
     public void onRedisDisconnected(RedisChannelHandler<?, ?> broken) {
-        CompletableFuture<Server> last;
+        CompletableFuture<Role> last;
         synchronized (this) {
             if (broken == retired) {
                 return;
             }
-            last = server;
-            server = new CompletableFuture<>();
+            last = role;
+            role = new CompletableFuture<>();
         }
-        last.complete(Server.UNKNOWN);
+        last.complete(Role.UNKNOWN);
     }
 
     private void ask(StatefulConnection<String, String> connection) {
-        CompletableFuture<Server> answer = new CompletableFuture<>();
+        CompletableFuture<Role> answer = new CompletableFuture<>();
         replace(answer);
         RedisScript.send(connection, CommandType.INFO, () -> RedisScript.args().add("replication"))
-                .map(MasterCheck::read)
-                .onErrorResume(
-                        e -> Mono.just(e instanceof RedisCommandExecutionException ? Server.MASTER : Server.UNKNOWN))
+                .map(MasterCheck::parseRole)
+                .onErrorResume(e -> Mono.just(e instanceof RedisCommandExecutionException ? Role.MASTER : Role.UNKNOWN))
                 .subscribe(answer::complete);
     }
 
-    /** What came from the server before and was not vouched for by then never will be. */
-    private void replace(CompletableFuture<Server> next) {
-        CompletableFuture<Server> last;
+    /** Fails the replies that still wait for the old role, because the new role may belong to another server. */
+    private void replace(CompletableFuture<Role> next) {
+        CompletableFuture<Role> last;
         synchronized (this) {
-            last = server;
-            server = next;
+            last = role;
+            role = next;
         }
-        last.complete(Server.UNKNOWN);
+        last.complete(Role.UNKNOWN);
     }
 
-    private static Server read(String replication) {
+    private static Role parseRole(String replication) {
         boolean writable = replication.contains("role:slave") && replication.contains("slave_read_only:0");
-        return writable ? Server.WRITABLE_REPLICA : Server.MASTER;
+        return writable ? Role.WRITABLE_REPLICA : Role.MASTER;
     }
 
     boolean isMaster() {
-        return server.getNow(Server.UNKNOWN) == Server.MASTER;
+        return role.getNow(Role.UNKNOWN) == Role.MASTER;
     }
 
-    /** Why nothing should be sent on the connection now; null where nothing is known against it. */
+    /** Returns the reason why the connection cannot take a command now, or null if it can. */
     @Nullable
     RedisException refusal(StatefulConnection<String, String> connection) {
         if (!connection.isOpen()) {
             return RedisErrors.notConnected(connection);
         }
-        Server known = server.getNow(Server.MASTER);
-        if (known == Server.MASTER) {
+        Role known = role.getNow(Role.MASTER);
+        if (known == Role.MASTER) {
             return null;
         }
         ask(connection);
-        return known == Server.WRITABLE_REPLICA
+        return known == Role.WRITABLE_REPLICA
                 ? new RedisCommandExecutionException("READONLY it is a replica with replica-read-only no")
                 : RedisErrors.notConnected(connection);
     }
 
-    /** Completes once it is known that a master gave the answer that was just read; else fails, for what it did is lost. */
-    Mono<String> vouch(String reply) {
+    /** Emits a reply once its server is known to be a master. Fails otherwise, because a replica loses the write. */
+    Mono<String> confirm(String reply) {
         return isMaster()
                 ? Mono.just(reply)
-                : Mono.fromFuture(server, true)
-                        .filter(known -> known == Server.MASTER)
+                : Mono.fromFuture(role, true)
+                        .filter(known -> known == Role.MASTER)
                         .map(master -> reply)
                         .switchIfEmpty(Mono.error(() -> new RedisException("the answer of a replica does not count")));
     }

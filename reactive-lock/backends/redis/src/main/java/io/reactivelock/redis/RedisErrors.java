@@ -20,11 +20,11 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** The one place that says what a failure of Lettuce or Redis leaves open. */
+/** Classifies each failure of Lettuce or Redis as transient, permanent or unknown, and adds a remedy. */
 final class RedisErrors {
     static final String CLOSED = "Connection is closed";
 
-    /** The lock name of a call that is of no lock. */
+    /** The lock name for a call that concerns no lock. */
     static final String NO_LOCK = "";
 
     /** The address of a server that only the user's client knows. */
@@ -35,7 +35,7 @@ final class RedisErrors {
             "this Redis is a replica; locks need the master: give the address of the master, or of the sentinels";
     private static final String NOT_CONNECTED = "Currently not connected";
 
-    /** The first word of an error reply; servers before Redis 7 put the place in the script before it, and proxies may add ERR. */
+    /** The code of an error reply. Redis 6 puts the script's line number before it, and proxies may add ERR. */
     private static final Pattern CODE =
             Pattern.compile("(?:.*@user_script:\\s*\\d+:\\s*-?|ERR (?=CROSSSLOT))?([A-Z]+)\\b.*", Pattern.DOTALL);
 
@@ -43,7 +43,7 @@ final class RedisErrors {
 
     private RedisErrors() {}
 
-    /** Why nothing can be sent on a connection: it broke and is not there again, or it was closed for good. */
+    /** Returns the error for a connection that is reconnecting, or closed for good. */
     static RedisException notConnected(StatefulConnection<?, ?> connection) {
         return new RedisException(isClosed(connection) ? CLOSED : NOT_CONNECTED);
     }
@@ -62,7 +62,7 @@ final class RedisErrors {
                 && code(error.getMessage()).equals("CROSSSLOT");
     }
 
-    static boolean isOfReplica(Throwable error) {
+    static boolean isFromReplica(Throwable error) {
         return error instanceof RedisCommandExecutionException
                 && Set.of("READONLY", "MASTERDOWN").contains(code(error.getMessage()));
     }
@@ -73,9 +73,9 @@ final class RedisErrors {
     }
 
     /**
-     * Says what a failure means.
+     * Turns a failure into the exception for the user.
      *
-     * @param lockName {@link #NO_LOCK} for a call that is of no lock
+     * @param lockName {@link #NO_LOCK} for a call that concerns no lock
      * @param server the address, or {@link #UNNAMED}
      */
     static LockBackendException map(String lockName, String server, Throwable error) {
@@ -92,13 +92,13 @@ final class RedisErrors {
                 lockName, outcome.kind, outcome.hint + " (" + FailureText.of(server, failure) + ")", failure);
     }
 
-    /** Whether the keys of the command were not all in one place, while their slot moves to another node of a Cluster. */
-    static boolean isDivided(Throwable error) {
+    /** Returns whether a call's keys are on two nodes, because their slot is moving. */
+    static boolean isSlotMoving(Throwable error) {
         return error instanceof RedisCommandExecutionException
                 && Objects.toString(error.getMessage(), "").startsWith("TRYAGAIN");
     }
 
-    /** The server's reply, also where it stands behind a failed attempt to connect, as a wrong password does. */
+    /** Finds the server's error reply among the causes. A wrong password, for example, is inside a connect failure. */
     private static @Nullable RedisCommandExecutionException reply(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof RedisCommandExecutionException reply) {
@@ -108,7 +108,7 @@ final class RedisErrors {
         return null;
     }
 
-    /** Lettuce has no types for its own refusals. What is not known to be one of them may have been sent. */
+    /** Lettuce marks its own refusals by their text only. After any other failure, the command may have run. */
     private static Outcome ofFailure(Throwable failure) {
         String message = Objects.toString(failure.getMessage(), "");
         if (failure instanceof RedisConnectionException || failure instanceof PartitionException) {
@@ -132,7 +132,7 @@ final class RedisErrors {
         return new Outcome(Kind.UNKNOWN, "no reply came from Redis");
     }
 
-    /** What to look at first where no connection can be made. */
+    /** Returns the first thing to check when a connection cannot be opened. */
     private static String advice(Throwable failure) {
         Throwable cause = failure;
         while (cause.getCause() != null) {
@@ -186,10 +186,9 @@ final class RedisErrors {
     }
 
     /**
-     * Replies whose code is the general ERR, or that have none, as those of a script have before Redis 7. Redis answers so instead of
-     * running a command, so it had no effect. That holds for a script too: {@code lock.lua} fails before it writes, or for one
-     * operation that granted nothing. {@code renew.lua} may have renewed some leases, which then only stay longer than the client
-     * counts on. The same will happen again until somebody repairs it; waiting for the deadline would hide the reason.
+     * Classifies a reply with the general code ERR, or without a code, as from a script on Redis 6. The outcome is
+     * known: a failed command of {@code lock.lua} has granted nothing, and a failed {@code renew.lua} can only have
+     * extended some leases. Most of these errors are permanent, so a retry until the deadline would hide the reason.
      */
     private static Outcome ofText(String message) {
         if (message.contains("SCRIPT KILL")) {
@@ -199,7 +198,7 @@ final class RedisErrors {
             return new Outcome(Kind.TRANSIENT, REPLICA);
         }
         if (message.contains("a non local key") || message.contains("cluster is down")) {
-            // what a script does to a key that it has just deleted, on the node that the slot leaves
+            // A script has touched a key that is missing on the node that the slot is leaving.
             return new Outcome(Kind.TRANSIENT, NOT_SERVED);
         }
         if (message.contains("after non deterministic commands")) {

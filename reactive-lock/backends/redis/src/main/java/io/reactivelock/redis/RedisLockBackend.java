@@ -1,12 +1,14 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.redis.RedisTopology.CLUSTER;
+import static io.reactivelock.redis.RedisTopology.ONE_MASTER;
+import static java.util.Objects.requireNonNull;
+
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
-import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
-import io.lettuce.core.codec.StringCodec;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
@@ -21,16 +23,10 @@ import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * Locks on Redis 6.2 or newer: standalone, behind Sentinel, or a Cluster.
@@ -42,154 +38,86 @@ import reactor.core.scheduler.Schedulers;
  *
  * <p>The backend opens three connections on first use, without blocking: for commands, renewals and pub/sub. Keep
  * Lettuce's auto-reconnect on. Results arrive on Lettuce's I/O threads; do not block them. This class is thread-safe.
+ * {@link #close()} closes the connections and clients that the backend has created. Your own stay open.
  *
  * <p>Outside a Cluster, the backend replaces its own connections when the server rejects writes or stays silent for
  * five seconds. Redis replicates after it has answered, so {@linkplain Consistency#FAILOVER_CAN_GRANT_TWICE a failover
  * can grant a lock twice}. Protect your data with a fencing guard.
  *
- * <p>{@link #close()} closes the connections and clients that the backend has created. Your own stay open.
- *
  * <p>See {@code docs/stores/redis.md} for stored data, permissions, limits and managed services.
  */
 public final class RedisLockBackend implements LockBackend, WaitQueue {
-    private static final String DEFAULT_KEY_PREFIX = "lock";
-    private static final Duration DEFAULT_CLAIM_TIME = Duration.ofSeconds(1);
-    private static final Duration MIN_CLAIM_TIME = Duration.ofMillis(10);
-    private static final Duration MAX_CLAIM_TIME = Duration.ofMinutes(1);
-    private static final Duration DEFAULT_RETENTION = Duration.ofHours(1);
-    private static final Duration MIN_RETENTION = Duration.ofMinutes(1);
-    private static final Duration MAX_RETENTION = Duration.ofDays(100);
-    private static final Duration MIN_WAIT = Duration.ofMillis(1);
-
-    private final ScriptConnections connections;
-    private final LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> pubSub;
-    private final Mono<Void> close;
-    private final String keyPrefix;
-    private final @Nullable String legacyKeyPrefix;
-    private final Duration retention;
-    private final Duration claimTime;
+    private final RedisConnections connections;
+    private final RedisOptions options;
     private final RedisLocks locks;
     private final RedisSignals signals;
-    private final @Nullable Replicas replicas;
-    private final RedisPermits permits;
 
-    private RedisLockBackend(
-            ScriptConnections connections,
-            LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> pubSub,
-            Mono<Void> close,
-            String keyPrefix,
-            Duration retention,
-            Duration claimTime,
-            @Nullable Replicas replicas,
-            @Nullable String legacyKeyPrefix) {
+    private RedisLockBackend(RedisConnections connections, RedisOptions options) {
         this.connections = connections;
-        this.pubSub = pubSub;
-        this.close = close;
-        this.locks = locks(connections, close, keyPrefix, legacyKeyPrefix, retention);
-        this.signals = new RedisSignals(pubSub, channel());
-        this.keyPrefix = keyPrefix;
-        this.legacyKeyPrefix = legacyKeyPrefix;
-        this.retention = retention;
-        this.claimTime = claimTime;
-        this.replicas = replicas;
-        this.permits = new RedisPermits(connections, locks, keyPrefix, retention, claimTime, pubSub, replicas);
+        this.options = options;
+        this.locks = new RedisLocks(connections, options);
+        boolean confirmsHandOffs = options.replicas() != null || options.legacyKeyPrefix() != null;
+        this.signals = new RedisSignals(requireNonNull(connections.pubSub), locks.channel, confirmsHandOffs);
+    }
+
+    private static RedisLockBackend on(RedisConnections connections) {
+        return new RedisLockBackend(connections, RedisOptions.DEFAULTS);
     }
 
     /**
-     * On a server of its own: a client is created from the URI, and shut down with the backend.
+     * Creates a backend with its own Redis clients, as {@link #create(RedisURI)} does.
      *
-     * @param uri a Redis URI, as in {@code redis://localhost:6379}; see {@link RedisURI} for Sentinel
+     * @param uri a Redis URI, such as {@code redis://localhost:6379}; see {@link RedisURI} for Sentinel
      * @return the backend
-     * @throws IllegalArgumentException if this is no such URI
+     * @throws IllegalArgumentException if the URI is invalid
      */
     public static RedisLockBackend create(String uri) {
         return create(RedisURI.create(uri));
     }
 
     /**
-     * On a server of its own: a client is created for the URI, and another one for the renewals, so that their event loop is theirs
-     * alone. Both are shut down with the backend.
+     * Creates a backend with two Redis clients of its own, so that renewals share no event loop with other commands.
      *
-     * @param uri where the server is, standalone or behind Sentinel
+     * @param uri a standalone server, or the sentinels
      * @return the backend
      */
     public static RedisLockBackend create(RedisURI uri) {
-        RedisClient client = RedisClient.create(Objects.requireNonNull(uri, "uri"));
-        RedisClient renewing = RedisClient.create(uri);
-        String server = FailureText.address(uri);
-        return on(
-                RedisTopology.ONE_MASTER,
-                LazyConnection.opened(server, () -> client.connectAsync(StringCodec.UTF8, uri)),
-                LazyConnection.opened(server, () -> renewing.connectAsync(StringCodec.UTF8, uri)),
-                LazyConnection.opened(server, () -> client.connectPubSubAsync(StringCodec.UTF8, uri)),
-                Mono.whenDelayError(shutdown(client), shutdown(renewing)));
-    }
-
-    /** Without a quiet period, Netty leaves a channel open that registers while its event loop ends: a reconnect. */
-    private static Mono<Void> shutdown(RedisClient client) {
-        return Mono.fromFuture(() -> client.shutdownAsync(1, 2_000, TimeUnit.MILLISECONDS));
+        return on(RedisConnections.of(requireNonNull(uri, "uri")));
     }
 
     /**
-     * On the user's client, which needs a default URI. The backend opens and closes three connections of its own: for commands, for
-     * renewals and for pub/sub, in this order.
+     * Creates a backend that opens its three connections with your client.
      *
-     * <p>Netty hands out a client's event loops in turn, so that renewals usually have another one than the commands. That is no
-     * promise: the client's other connections come in between, each reconnect takes the next event loop, a connection behind Sentinel
-     * takes two, and a client with one event loop has no other. Where work may block the thread on which leases are delivered, use
-     * {@link #create(RedisURI)}, or give the renewals a connection of a second client.
+     * <p>Netty assigns a client's event loops in turn, so renewals usually get another one than commands. Other
+     * connections, reconnects, Sentinel, or a client with a single event loop can break that. If your work may block
+     * the thread that delivers leases, use {@link #create(RedisURI)}, or give renewals a second client's connection.
      *
-     * @param client standalone, or behind Sentinel; never shut down here
+     * @param client a client with a default URI, standalone or behind Sentinel
      * @return the backend
      */
     public static RedisLockBackend create(RedisClient client) {
-        Objects.requireNonNull(client, "client");
-        return on(
-                RedisTopology.ONE_MASTER,
-                LazyConnection.opened(RedisErrors.UNNAMED, () -> onOwnThread(() -> client.connect(StringCodec.UTF8))),
-                LazyConnection.opened(RedisErrors.UNNAMED, () -> onOwnThread(() -> client.connect(StringCodec.UTF8))),
-                LazyConnection.opened(
-                        RedisErrors.UNNAMED, () -> onOwnThread(() -> client.connectPubSub(StringCodec.UTF8))),
-                Mono.empty());
+        return on(RedisConnections.of(requireNonNull(client, "client")));
     }
 
     /**
-     * On the user's Cluster client. The backend opens and closes three connections of its own, each with one to every node that it
-     * needs: for commands, for renewals and for pub/sub. As with a {@link #create(RedisClient) RedisClient}, renewals usually have
-     * event loops that commands have not, and that is no promise.
+     * Creates a backend that opens its three connections with your Cluster client. As with a
+     * {@link #create(RedisClient) RedisClient}, renewals usually get other event loops than commands, but not always.
      *
-     * @param client never shut down here
+     * @param client the Cluster client
      * @return the backend
      */
     public static RedisLockBackend create(RedisClusterClient client) {
-        Objects.requireNonNull(client, "client");
-        return on(
-                RedisTopology.CLUSTER,
-                cluster(client),
-                cluster(client),
-                LazyConnection.opened(
-                        RedisErrors.UNNAMED,
-                        () -> client.refreshPartitionsAsync()
-                                .thenCompose(refreshed -> client.connectPubSubAsync(StringCodec.UTF8))),
-                Mono.empty());
-    }
-
-    private static LazyConnection<StatefulRedisClusterConnection<String, String>> cluster(RedisClusterClient client) {
-        return LazyConnection.opened(
-                RedisErrors.UNNAMED,
-                () -> client.refreshPartitionsAsync().thenCompose(refreshed -> client.connectAsync(StringCodec.UTF8)));
+        return on(RedisConnections.of(requireNonNull(client, "client")));
     }
 
     /**
-     * On the user's connections, which are never closed here. Scripts are sent and read as UTF-8 whatever codec a connection has; pub/sub
-     * goes by the codec of its connection. Renewals share the first one: what delays its commands, or blocks the
-     * thread on which they are answered, delays renewals too, and leases can be lost by it. Give them a connection of
-     * {@link #create(StatefulRedisConnection, StatefulRedisConnection, StatefulRedisPubSubConnection) their own}.
+     * Creates a backend on your connections. Renewals share the first one, so a slow command or a blocked event loop
+     * delays them and can cost a lease. Prefer the overload with a connection for renewals.
      *
-     * @param connection to the master; may be shared, but not with transactions and blocking commands
-     * @param pubSub to the same server, with a codec that keeps text as it is
+     * @param connection to the master, with any codec; may be shared, but not with transactions or blocking commands
+     * @param pubSub to the same server
      * @return the backend
-     * @throws IllegalArgumentException if its codec writes or reads other text than UTF-8, so that hand-offs would never arrive
+     * @throws IllegalArgumentException if the codec of {@code pubSub} changes text, so that no hand-off would arrive
      */
     public static RedisLockBackend create(
             StatefulRedisConnection<String, String> connection, StatefulRedisPubSubConnection<String, String> pubSub) {
@@ -197,30 +125,29 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
     }
 
     /**
-     * On the user's connections, which are never closed here, with one for renewals alone.
+     * Creates a backend on your connections, with a separate one for renewals.
      *
-     * @param connection to the master; may be shared, but not with transactions and blocking commands
-     * @param renewals to the master; used for nothing else, and best of another client, whose event loops nothing else uses
-     * @param pubSub to the same server, with a codec that keeps text as it is
+     * @param connection to the master, with any codec; may be shared, but not with transactions or blocking commands
+     * @param renewals to the master, for renewals only; ideally from a second client that has no other work
+     * @param pubSub to the same server
      * @return the backend
-     * @throws IllegalArgumentException if its codec writes or reads other text than UTF-8, so that hand-offs would never arrive
+     * @throws IllegalArgumentException if the codec of {@code pubSub} changes text, so that no hand-off would arrive
      */
     public static RedisLockBackend create(
             StatefulRedisConnection<String, String> connection,
             StatefulRedisConnection<String, String> renewals,
             StatefulRedisPubSubConnection<String, String> pubSub) {
-        return on(RedisTopology.ONE_MASTER, given(connection), given(renewals), listening(pubSub), Mono.empty());
+        return on(RedisConnections.given(ONE_MASTER, connection, renewals, pubSub));
     }
 
     /**
-     * On the user's Cluster connections, which are never closed here. Renewals share the first one, and are delayed with it; give
-     * them one of
-     * {@link #create(StatefulRedisClusterConnection, StatefulRedisClusterConnection, StatefulRedisPubSubConnection) their own}.
+     * Creates a backend on your Cluster connections. Renewals share the first one, and its delays. Prefer the overload
+     * with a connection for renewals.
      *
-     * @param connection may be shared
-     * @param pubSub to the same Cluster, with a codec that keeps text as it is
+     * @param connection with any codec; may be shared
+     * @param pubSub to the same Cluster
      * @return the backend
-     * @throws IllegalArgumentException if its codec writes or reads other text than UTF-8, so that hand-offs would never arrive
+     * @throws IllegalArgumentException if the codec of {@code pubSub} changes text, so that no hand-off would arrive
      */
     public static RedisLockBackend create(
             StatefulRedisClusterConnection<String, String> connection,
@@ -229,32 +156,31 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
     }
 
     /**
-     * On the user's Cluster connections, which are never closed here, with one for renewals alone.
+     * Creates a backend on your Cluster connections, with a separate one for renewals.
      *
-     * @param connection may be shared
-     * @param renewals used for nothing else, and best of another client, whose event loops nothing else uses
-     * @param pubSub to the same Cluster, with a codec that keeps text as it is
+     * @param connection with any codec; may be shared
+     * @param renewals for renewals only; ideally from a second client that has no other work
+     * @param pubSub to the same Cluster
      * @return the backend
-     * @throws IllegalArgumentException if its codec writes or reads other text than UTF-8, so that hand-offs would never arrive
+     * @throws IllegalArgumentException if the codec of {@code pubSub} changes text, so that no hand-off would arrive
      */
     public static RedisLockBackend create(
             StatefulRedisClusterConnection<String, String> connection,
             StatefulRedisClusterConnection<String, String> renewals,
             StatefulRedisPubSubConnection<String, String> pubSub) {
-        return on(RedisTopology.CLUSTER, given(connection), given(renewals), listening(pubSub), Mono.empty());
+        return on(RedisConnections.given(CLUSTER, connection, renewals, pubSub));
     }
 
     /**
-     * On the user's only connection, which is never closed here, and which renewals share. Without a second one for pub/sub there is
-     * no queue: the client tries again and again instead.
+     * Creates a backend on a single connection, which renewals share. Without pub/sub there is no queue: waiters poll.
      *
-     * @param connection to the master; may be shared, but not with transactions and blocking commands
+     * @param connection to the master; may be shared, but not with transactions or blocking commands
      * @param keyPrefix as in {@link #keyPrefix(String)}
      * @return a backend without a {@link WaitQueue}
-     * @throws IllegalArgumentException if the prefix has other characters or another length
+     * @throws IllegalArgumentException if the prefix is invalid
      */
     public static LockBackend polling(StatefulRedisConnection<String, String> connection, String keyPrefix) {
-        return polling(RedisTopology.ONE_MASTER, connection, keyPrefix, null);
+        return polling(RedisConnections.polling(ONE_MASTER, connection), keyPrefix, null);
     }
 
     /**
@@ -268,24 +194,20 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
      */
     public static LockBackend polling(
             StatefulRedisConnection<String, String> connection, String keyPrefix, String legacyKeyPrefix) {
-        return polling(
-                RedisTopology.ONE_MASTER,
-                connection,
-                keyPrefix,
-                Objects.requireNonNull(legacyKeyPrefix, "legacyKeyPrefix"));
+        requireNonNull(legacyKeyPrefix, "legacyKeyPrefix");
+        return polling(RedisConnections.polling(ONE_MASTER, connection), keyPrefix, legacyKeyPrefix);
     }
 
     /**
-     * On the user's only Cluster connection, which is never closed here, and which renewals share. Without a second one for pub/sub
-     * there is no queue: the client tries again and again instead.
+     * Creates a polling backend on a single Cluster connection, which renewals share.
      *
      * @param connection may be shared
      * @param keyPrefix as in {@link #keyPrefix(String)}
      * @return a backend without a {@link WaitQueue}
-     * @throws IllegalArgumentException if the prefix has other characters or another length
+     * @throws IllegalArgumentException if the prefix is invalid
      */
     public static LockBackend polling(StatefulRedisClusterConnection<String, String> connection, String keyPrefix) {
-        return polling(RedisTopology.CLUSTER, connection, keyPrefix, null);
+        return polling(RedisConnections.polling(CLUSTER, connection), keyPrefix, null);
     }
 
     /**
@@ -299,187 +221,95 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
      */
     public static LockBackend polling(
             StatefulRedisClusterConnection<String, String> connection, String keyPrefix, String legacyKeyPrefix) {
-        return polling(
-                RedisTopology.CLUSTER,
-                connection,
-                keyPrefix,
-                Objects.requireNonNull(legacyKeyPrefix, "legacyKeyPrefix"));
+        requireNonNull(legacyKeyPrefix, "legacyKeyPrefix");
+        return polling(RedisConnections.polling(CLUSTER, connection), keyPrefix, legacyKeyPrefix);
     }
 
-    private static RedisLockBackend on(
-            RedisTopology topology,
-            LazyConnection<? extends StatefulConnection<String, String>> commands,
-            LazyConnection<? extends StatefulConnection<String, String>> renewals,
-            LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> pubSub,
-            Mono<Void> shutdown) {
-        ScriptConnections connections = new ScriptConnections(topology, commands, renewals);
-        var signals = pubSub.after(connections.renewals);
-        if (topology == RedisTopology.ONE_MASTER) {
-            LazyConnection.replaceable(List.of(connections.commands, connections.renewals, signals));
-        }
-        // also after a connection that did not close, as one of a client that its user has shut down
-        Mono<Void> close = Mono.whenDelayError(connections.close(), signals.close())
-                .onErrorResume(e -> shutdown.then(Mono.error(e)))
-                .then(shutdown);
-        return new RedisLockBackend(
-                connections,
-                signals,
-                close.cache(),
-                DEFAULT_KEY_PREFIX,
-                DEFAULT_RETENTION,
-                DEFAULT_CLAIM_TIME,
-                null,
-                null);
-    }
-
-    private static <C extends StatefulConnection<String, String>> LazyConnection<C> given(C connection) {
-        return LazyConnection.given(Objects.requireNonNull(connection, "connection"));
-    }
-
-    private static LazyConnection<StatefulRedisPubSubConnection<String, String>> listening(
-            StatefulRedisPubSubConnection<String, String> pubSub) {
-        RedisSignals.requireCodec(Objects.requireNonNull(pubSub, "pubSub"));
-        return given(pubSub);
-    }
-
-    private static LockBackend polling(
-            RedisTopology topology,
-            StatefulConnection<String, String> connection,
-            String keyPrefix,
-            @Nullable String legacyKeyPrefix) {
-        ScriptConnections connections = new ScriptConnections(topology, given(connection), given(connection));
-        return locks(connections, connections.close().cache(), keyPrefix, legacyKeyPrefix, DEFAULT_RETENTION);
-    }
-
-    private static RedisLocks locks(
-            ScriptConnections connections,
-            Mono<Void> close,
-            String keyPrefix,
-            @Nullable String legacyKeyPrefix,
-            Duration retention) {
-        String clientId = UUID.randomUUID().toString().replace("-", "");
-        return new RedisLocks(connections, close, keyPrefix, retention, clientId, legacyKeyPrefix);
-    }
-
-    /** A {@code RedisClient} connects to its default URI only with a method that blocks. Attempts that hang at a frozen server must not fill a shared pool. */
-    private static <C> CompletableFuture<C> onOwnThread(Callable<C> connect) {
-        return Mono.fromCallable(connect)
-                .subscribeOn(Schedulers.fromExecutor(RedisLockBackend::startThread))
-                .toFuture();
-    }
-
-    private static void startThread(Runnable connect) {
-        Thread thread = new Thread(connect, "reactive-lock-redis-connect");
-        thread.setDaemon(true);
-        thread.start();
+    private static LockBackend polling(RedisConnections connections, String prefix, @Nullable String legacyPrefix) {
+        return new RedisLocks(connections, RedisOptions.DEFAULTS.withPrefixes(prefix, legacyPrefix));
     }
 
     /**
-     * The same connections with other keys: for several services on one server, each with its own lock names. To be used in place
-     * of this backend; closing either closes the connections of both.
+     * Sets the prefix of all keys and channels, so that several services on one server have separate lock names. Like
+     * every option, it returns a copy that shares the connections: closing either backend closes them for both.
      *
      * @param value 1 to 64 ASCII letters, digits and {@code . _ : -}; default {@code lock}
      * @return a changed copy
-     * @throws IllegalArgumentException if the prefix has other characters or another length, or equals the legacy key prefix
+     * @throws IllegalArgumentException if the prefix is invalid, or equals the legacy key prefix
      */
     public RedisLockBackend keyPrefix(String value) {
-        return new RedisLockBackend(connections, pubSub, close, value, retention, claimTime, replicas, legacyKeyPrefix);
+        return new RedisLockBackend(connections, options.withPrefixes(value, options.legacyKeyPrefix()));
     }
 
     /**
-     * Takes each lock in the key format of the first release (f91fa14) too, for a rolling upgrade. Such a backend excludes clients of
-     * the first release, and current clients with the same {@link #keyPrefix(String) key prefix}. First deploy all instances with this
-     * option. Remove it in a second deployment, after the last lease of an old client has ended. See {@code docs/upgrading.md}.
+     * Takes each lock in the key format of the first release (f91fa14) too, for a rolling upgrade. Such a backend
+     * excludes clients of the first release, and current clients with the same key prefix. First deploy all instances
+     * with this option. Remove it once the last lease of an old client has ended. See {@code docs/upgrading.md}.
      *
-     * <p>One script call changes both formats atomically, and its fencing token exceeds the last token of each. A hand-off costs one
-     * more round trip, and waiters check their place instead of sending heartbeats. The server's user needs access to the keys and
-     * channels of both prefixes.
+     * <p>One script call changes both formats atomically, and its fencing token exceeds the last token of each. A
+     * hand-off costs one more round trip, and waiters check their place instead of sending heartbeats. The Redis user
+     * needs access to the keys and channels of both prefixes.
      *
-     * @param value the key prefix of the old clients, whose default was {@code reactive-lock}
+     * @param value the key prefix of the old clients, by default {@code reactive-lock}
      * @return a changed copy
      * @throws IllegalArgumentException if the value is not a valid prefix, or equals the key prefix
      */
     public RedisLockBackend legacyKeyPrefix(String value) {
-        Objects.requireNonNull(value, "value");
-        return new RedisLockBackend(connections, pubSub, close, keyPrefix, retention, claimTime, replicas, value);
+        requireNonNull(value, "value");
+        return new RedisLockBackend(connections, options.withPrefixes(options.keyPrefix(), value));
     }
 
     /**
-     * For how long the server keeps a lock for the waiter that a release handed it to, until that waiter has claimed it: what a waiter
-     * that died costs the others. A lease time that is shorter counts instead.
+     * Sets how long a waiter has to claim a lock that was handed to it, unless its lease time is shorter. A dead waiter
+     * delays the others by this time. A waiter that claims too late loses the grant and tries again.
      *
-     * @param value 10 ms to 1 minute, in whole milliseconds; default 1 s. Well above a round trip, the pauses of the garbage collector
-     *     included: a grant that is claimed later is lost, and its waiter asks again
+     * @param value 10 ms to 1 minute, in whole milliseconds; default 1 s; well above a round trip plus a GC pause
      * @return a changed copy
-     * @throws IllegalArgumentException if it is out of range
+     * @throws IllegalArgumentException if the value is out of range
      */
     public RedisLockBackend claimTime(Duration value) {
-        if (value.compareTo(MIN_CLAIM_TIME) < 0 || value.compareTo(MAX_CLAIM_TIME) > 0) {
-            throw new IllegalArgumentException(
-                    "the claim time is from " + MIN_CLAIM_TIME + " to " + MAX_CLAIM_TIME + ", not " + value);
-        }
-        return new RedisLockBackend(connections, pubSub, close, keyPrefix, retention, value, replicas, legacyKeyPrefix);
+        return new RedisLockBackend(connections, options.withClaimTime(value));
     }
 
     /**
-     * How long Redis remembers the last fencing token of a lock beyond its lease. After that the next token is the server's time, which is
-     * above all earlier ones unless the clock was put back by more, or a request had named a higher number.
+     * Sets how long Redis keeps a lock's last fencing token after the lease. The next token is then the server's time.
+     * It exceeds all earlier tokens, unless the clock was set back further, or a request had asked for a higher token.
      *
-     * @param value 1 minute to 100 days, in whole seconds; default 1 hour. Each name takes about 120 bytes for so long
+     * @param value 1 minute to 100 days, in whole seconds; default 1 hour. Each name takes about 120 bytes meanwhile
      * @return a changed copy
-     * @throws IllegalArgumentException if it is out of range
+     * @throws IllegalArgumentException if the value is out of range
      */
     public RedisLockBackend retention(Duration value) {
-        boolean isWhole = value.equals(Duration.ofSeconds(value.toSeconds()));
-        if (value.compareTo(MIN_RETENTION) < 0 || value.compareTo(MAX_RETENTION) > 0 || !isWhole) {
-            throw new IllegalArgumentException("the retention is from " + MIN_RETENTION + " to " + MAX_RETENTION
-                    + " in whole seconds, not " + value);
-        }
-        return new RedisLockBackend(connections, pubSub, close, keyPrefix, value, claimTime, replicas, legacyKeyPrefix);
+        return new RedisLockBackend(connections, options.withRetention(value));
     }
 
     /**
-     * Takes a grant for one only when so many replicas have acknowledged it, by {@code WAIT}: then a failover to one of these
-     * replicas does not lose it. Each grant costs a round trip more, and the slowest of these replicas. One {@code WAIT} at a time is
-     * under way, for all grants before it; other requests wait behind it on the same connection, but renewals do not. A grant that too few have in time is given back, and the attempt ends in a transient
-     * {@link io.reactivelock.LockBackendException}, after which an acquire tries again. Renewals are not waited for. A hand-off is
-     * confirmed by an attempt of the winner. The server's user needs {@code +wait} too.
+     * Accepts a grant only after replicas have acknowledged it, so that a failover to one of them keeps the lock. The
+     * backend releases a grant with too few acknowledgements. The attempt then fails with a transient
+     * {@link io.reactivelock.LockBackendException}, and an acquire tries again.
      *
-     * @param count how many, 1 or more; not more than there are, or nothing is ever granted
-     * @param timeout how long to wait for them, at least 1 ms; well below the lease times and wait times in use
+     * <p>Each grant costs a {@code WAIT}, which needs the permission {@code +wait}. Concurrent grants share one. Other
+     * commands queue behind it; renewals do not, and need no acknowledgement. A hand-off costs one more attempt.
+     *
+     * @param count 1 or more; with more than the server has, no lock is ever granted
+     * @param timeout how long to wait for the replicas: at least 1 ms, and well below your lease times and wait times
      * @return a changed copy
-     * @throws IllegalArgumentException if one of them is too small
-     * @throws IllegalStateException on a Cluster, where WAIT would have to go to the node that has the lock
+     * @throws IllegalArgumentException if a value is too small
+     * @throws IllegalStateException on a Cluster, where {@code WAIT} would have to reach the lock's node
      */
     public RedisLockBackend replicas(int count, Duration timeout) {
-        if (count < 1) {
-            throw new IllegalArgumentException("the number of replicas is 1 or more, not " + count);
-        }
-        if (timeout.compareTo(MIN_WAIT) < 0) {
-            throw new IllegalArgumentException("the wait for replicas is at least " + MIN_WAIT + ", not " + timeout);
-        }
-        if (connections.topology == RedisTopology.CLUSTER) {
-            throw new IllegalStateException(
-                    "replicas are waited for on one connection; a Cluster has one for each node");
-        }
-        Replicas asked = new Replicas(connections.commands, count, timeout);
-        return new RedisLockBackend(
-                connections, pubSub, close, keyPrefix, retention, claimTime, asked, legacyKeyPrefix);
+        return new RedisLockBackend(connections, options.withReplicas(new Replicas(connections, count, timeout)));
     }
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return confirmed(command, locks.tryAcquire(command));
+        return locks.tryAcquire(command);
     }
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
-        Mono<AttemptResult> attempt = locks.enqueue(command, checkInterval, claimTime);
-        return confirmed(command, legacyKeyPrefix == null ? attempt : signals.expectIfQueued(attempt));
-    }
-
-    private Mono<AttemptResult> confirmed(AcquireCommand command, Mono<AttemptResult> attempt) {
-        return replicas == null ? attempt : replicas.confirm(locks, command, attempt);
+        Mono<AttemptResult> attempt = locks.attempt(command, checkInterval);
+        return options.legacyKeyPrefix() == null ? attempt : signals.expectIfQueued(attempt);
     }
 
     @Override
@@ -499,27 +329,19 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Flux<WaitSignal> signals() {
-        return replicas == null && legacyKeyPrefix == null
-                ? signals.signals()
-                : signals.signals().map(RedisLockBackend::toBeConfirmed);
+        return signals.signals();
     }
 
-    /** In a Cluster there is no node that knows the locks of all others, so each waiter asks again. Legacy queues have no heartbeats either. */
+    /** Empty in a Cluster, where no node knows all locks, and with a legacy key prefix. Waiters then check instead. */
     @Override
     public Optional<Mono<Void>> heartbeat() {
-        return connections.topology == RedisTopology.ONE_MASTER && legacyKeyPrefix == null
-                ? Optional.of(locks.heartbeat().doFirst(pubSub::expectReply))
+        return connections.topology == ONE_MASTER && options.legacyKeyPrefix() == null
+                ? Optional.of(locks.heartbeat().doFirst(signals::expectMessage))
                 : Optional.empty();
     }
 
-    /** A pushed grant may not be replicated yet, and covers one key format only. */
-    static WaitSignal toBeConfirmed(WaitSignal signal) {
-        return signal instanceof WaitSignal.HandOff handOff ? new WaitSignal.Turn(handOff.holder()) : signal;
-    }
-
-    /** Returns where this backend hears of its waiters' grants. */
     String channel() {
-        return locks.channel();
+        return locks.channel;
     }
 
     @Override
@@ -539,7 +361,7 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(permits);
+        return locks.permits();
     }
 
     @Override

@@ -3,111 +3,102 @@ package io.reactivelock.redis;
 import static io.reactivelock.redis.RedisErrors.NO_LOCK;
 
 import io.reactivelock.Holder;
+import io.reactivelock.redis.LockCommand.Template;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.Consistency;
-import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The locks of one key prefix, without signals: for a user who has no pub/sub connection. */
-final class RedisLocks implements LockBackend {
-    private static final LeaseTimes LEASE_TIMES =
-            new LeaseTimes(Duration.ofMillis(1), Duration.ofDays(365), Duration.ofMillis(1));
-    private static final int MAX_CALLS_OF_A_HEARTBEAT = 10;
-
-    /** As in {@code lock.lua}. */
-    private static final int MAX_DUE = 100;
-
+/** The locks of one key prefix, on {@code lock.lua}. This is the whole polling backend; it has no signals. */
+final class RedisLocks extends ScriptBackend {
     private static final Logger LOG = Loggers.getLogger(RedisLocks.class);
 
-    private final ScriptConnections connections;
-    private final Mono<Void> close;
-    private final String keyPrefix;
-    private final Duration retention;
-    private final String channel;
-    private final CommandBatcher batcher;
+    private static final Template<Boolean> RELEASE = Template.of("", ScriptFormat::isDone);
+    private static final Template<Void> LEAVE = Template.of("-", (reply, from, to) -> null);
+    private static final Template<Void> CHECK = Template.of("?", (reply, from, to) -> null);
+    private static final Template<List<byte[]>> HEARTBEAT = Template.onChannel("!", RedisLocks::dueKeys);
+
+    /** The most locks that one heartbeat reports, as in {@code lock-rules.lua}. */
+    private static final int MAX_DUE = 100;
+
+    private static final int MAX_HEARTBEAT_REPEATS = 9;
+
+    private final RedisConnections connections;
     private final RedisRenewals renewals;
+    private final RedisPermits permits;
+    private final String retentionDigits;
 
-    /** What was asked for last, which is what most ask for. */
-    private volatile @Nullable Terms terms;
+    RedisLocks(RedisConnections connections, RedisOptions options) {
+        this(connections, options, LockScripts.of(options.legacyKeyPrefix()));
+    }
 
-    /**
-     * @param connections for the scripts
-     * @param close closes all connections that are ours
-     * @param keyPrefix begins every key
-     * @param retention how long the key of a lock outlives the lease, in whole seconds
-     * @param clientId hexadecimal digits; whom a release tells when it grants the lock to one of this backend's waiters
-     * @param legacyKeyPrefix the prefix of the legacy format, if locks are taken in both formats
-     */
-    RedisLocks(
-            ScriptConnections connections,
-            Mono<Void> close,
-            String keyPrefix,
-            Duration retention,
-            String clientId,
-            @Nullable String legacyKeyPrefix) {
-        LockScripts scripts = LockScripts.of(keyPrefix, legacyKeyPrefix);
-        ScriptKeys keys = new ScriptKeys(connections.discovered, keyPrefix, legacyKeyPrefix);
+    private RedisLocks(RedisConnections connections, RedisOptions options, LockScripts scripts) {
+        super(
+                connections,
+                options,
+                ScriptKeys.ofLocks(connections.discovered, options.keyPrefix(), options.legacyKeyPrefix()),
+                scripts.lock(),
+                options.keyPrefix() + ":wake:" + UUID.randomUUID().toString().replace("-", ""));
         this.connections = connections;
-        this.close = close;
-        this.keyPrefix = keyPrefix;
-        this.retention = retention;
-        this.channel = keyPrefix + ":wake:" + clientId;
-        this.batcher = new CommandBatcher(connections.commands, connections.commandsMaster, keys, scripts.lock());
         this.renewals =
-                new RedisRenewals(scripts.renew(), keyPrefix, keys, connections.renewalsMaster, connections.renewals);
+                new RedisRenewals(scripts.renew(), batcher.keys, connections.renewalsMaster, connections.renewals);
+        this.permits = new RedisPermits(connections, options, channel + ":permits", Mono.defer(this::ping));
+        this.retentionDigits =
+                String.format(Locale.ROOT, "%07d", options.retention().toSeconds());
     }
 
+    /** Uses the configured topology: if the server has shards, the script itself shortens the check interval. */
     @Override
-    public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return attempt(command, null, Duration.ZERO);
-    }
-
-    Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval, Duration claimTime) {
-        return attempt(command, checkInterval, claimTime);
-    }
-
-    private Mono<AttemptResult> attempt(AcquireCommand command, @Nullable Duration checkInterval, Duration claimTime) {
-        Terms asked = terms;
-        if (asked == null || !asked.fit(command, checkInterval, claimTime)) {
-            asked = new Terms(command, retention, checkInterval, claimTime, connections.topology.flag + " " + channel);
-            terms = asked;
-        }
-        return Request.of(batcher, new Operation.Attempt(keyPrefix, command, asked));
+    Template<AttemptResult> encode(AcquireCommand command, @Nullable Duration checkInterval, RedisTopology discovered) {
+        long expiry =
+                ScriptFormat.millis(command.leaseTime()) + options.retention().toMillis();
+        String queue = checkInterval == null ? "" : queueTerms(command, checkInterval, connections.topology);
+        String terms = expiry + " " + command.tokenAbove() + ' ' + command.tokens() + ' ' + queue;
+        return Template.attempt(retentionDigits, terms, command.leaseTime());
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return Request.of(batcher, new Operation.Release(keyPrefix, name, holder));
+        return LockCommand.of(batcher, RELEASE, name, holder);
     }
 
     Mono<Void> leave(String name, Holder holder) {
-        return Request.of(batcher, new Operation.Leave(keyPrefix, name, holder));
+        return LockCommand.of(batcher, LEAVE, name, holder);
     }
 
-    /** One that finds more locks due than one call may look at is sent again, a few times. */
+    /** Sends a heartbeat and checks the locks that it reports. A full report may be incomplete, so it is repeated. */
     Mono<Void> heartbeat() {
-        return Request.of(batcher, new Operation.Heartbeat(channel))
+        return LockCommand.ofHeartbeat(batcher, HEARTBEAT, ScriptFormat.bytes(channel))
                 .flatMap(due -> Flux.fromIterable(due).flatMap(this::check).then(Mono.just(due.size() == MAX_DUE)))
-                .repeat(MAX_CALLS_OF_A_HEARTBEAT - 1)
-                .takeUntil(more -> !more)
+                .repeat(MAX_HEARTBEAT_REPEATS)
+                .takeUntil(isFull -> !isFull)
                 .then();
     }
 
+    private static List<byte[]> dueKeys(String reply, int from, int to) {
+        return Stream.of(reply.substring(from, to).split(" ", -1))
+                .skip(1)
+                .map(HexFormat.of()::parseHex)
+                .toList();
+    }
+
     /** A broken lock does not fail the heartbeat. Its waiters get the error at their next attempt. */
-    private Mono<Void> check(Operation.Check due) {
-        return Request.of(batcher, due)
+    private Mono<Void> check(byte[] dueKey) {
+        return LockCommand.ofHeartbeat(batcher, CHECK, dueKey)
                 .doOnError(e -> LOG.debug("A due lock could not be checked", e))
                 .onErrorComplete();
     }
@@ -120,35 +111,26 @@ final class RedisLocks implements LockBackend {
         return connections
                 .renewals
                 .get()
-                .flatMapMany(c -> renewals.renew(c, due))
+                .flatMapMany(opened -> renewals.renew(opened, due))
                 .onErrorMap(e -> RedisErrors.map(due.get(0).name(), connections.renewals.server(), e));
     }
 
     @Override
-    public Consistency consistency() {
-        return Consistency.FAILOVER_CAN_GRANT_TWICE;
-    }
-
-    @Override
     public Optional<LockNotes> notes() {
-        return Optional.of(new RedisNotes(keyPrefix, connections));
+        return Optional.of(new RedisNotes(options.keyPrefix(), connections));
     }
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new RedisPermits(connections, this, keyPrefix, retention, Duration.ZERO, null, null));
+        return Optional.of(permits);
     }
 
-    @Override
-    public LeaseTimes leaseTimes() {
-        return LEASE_TIMES;
-    }
-
-    /** Completes on the event loop of the commands: whoever is told must not have the renewals' one. */
+    /** Ends with a ping, so that the subscriber runs on the commands' event loop and cannot block the renewals'. */
     @Override
     public Mono<Void> connect() {
         return connections
-                .open()
+                .renewals
+                .get()
                 .onErrorMap(e -> RedisErrors.map(NO_LOCK, connections.renewals.server(), e))
                 .then(ping());
     }
@@ -164,11 +146,6 @@ final class RedisLocks implements LockBackend {
 
     @Override
     public Mono<Void> close() {
-        return close;
-    }
-
-    /** Where this backend hears of its waiters' grants. */
-    String channel() {
-        return channel;
+        return connections.close();
     }
 }

@@ -18,15 +18,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
-/** Notes beside locks, each in a key of its own, so that a lock without one costs nothing. */
+/** Stores the notes of locks. A note has its own key, so that a lock without a note costs nothing extra. */
 final class RedisNotes implements LockNotes {
     private static final RedisScript WRITE = RedisScript.load("note.lua");
     private static final Pattern NOTE = Pattern.compile("(\\d+) (\\d+) (.*)", Pattern.DOTALL);
 
     private final String keyPrefix;
-    private final ScriptConnections connections;
+    private final RedisConnections connections;
 
-    RedisNotes(String keyPrefix, ScriptConnections connections) {
+    RedisNotes(String keyPrefix, RedisConnections connections) {
         this.keyPrefix = keyPrefix;
         this.connections = connections;
     }
@@ -36,7 +36,7 @@ final class RedisNotes implements LockNotes {
         List<byte[]> values = List.of(
                 Long.toString(token).getBytes(US_ASCII),
                 text.getBytes(UTF_8),
-                Long.toString(Operation.millis(kept)).getBytes(US_ASCII));
+                Long.toString(ScriptFormat.millis(kept)).getBytes(US_ASCII));
         return call(name, connection -> WRITE.run(connection, List.of(key(name)), values))
                 .map("1"::equals);
     }
@@ -75,6 +75,6 @@ final class RedisNotes implements LockNotes {
     }
 
     private String key(String name) {
-        return LockKey.of(keyPrefix, name) + ":note";
+        return ScriptKeys.key(keyPrefix, name, ":note");
     }
 }

@@ -1,12 +1,12 @@
 package io.reactivelock.redis;
 
-import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
+import static io.reactivelock.redis.ScriptFormat.millis;
+
 import io.reactivelock.Holder;
+import io.reactivelock.Permits;
+import io.reactivelock.redis.LockCommand.Template;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.Consistency;
-import io.reactivelock.spi.LeaseTimes;
-import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
@@ -19,71 +19,43 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The permits of one key prefix, on the connections of its locks. */
-final class RedisPermits implements LockBackend, WaitQueue {
-    private static final RedisScript PERMITS = RedisScript.load("permits.lua");
+/** The permits of one key prefix, on {@code permits.lua}. They share the connections of the locks. */
+final class RedisPermits extends ScriptBackend implements WaitQueue {
+    private static final RedisScript SCRIPT = RedisScript.load("permits.lua");
+    private static final Template<Boolean> RELEASE = Template.of("-", ScriptFormat::isDone);
+    private static final Template<Void> LEAVE = Template.of("!", (reply, from, to) -> null);
 
-    private final RedisLocks locks;
-    private final String keyPrefix;
-    private final Duration retention;
-    private final Duration claimTime;
-    private final String channel;
-    private final ScriptKeys keys;
-    private final @Nullable RedisSignals signals;
-    private final @Nullable Replicas replicas;
-    private final CommandBatcher commands;
     private final CommandBatcher renewals;
+    private final Mono<Void> ping;
 
-    /** What was asked for last, which is what most ask for. */
-    private volatile @Nullable PermitTerms terms;
+    /** Null for a polling backend. */
+    private final @Nullable RedisSignals signals;
 
-    /**
-     * @param locks the locks with the same prefix
-     * @param retention how long a key outlives the last lease
-     * @param claimTime how long a hand-off lasts, if not shorter than the lease
-     * @param pubSub where hand-offs are heard; null where waiters ask again and again
-     * @param replicas how many need to have a grant; null for none
-     */
-    RedisPermits(
-            ScriptConnections connections,
-            RedisLocks locks,
-            String keyPrefix,
-            Duration retention,
-            Duration claimTime,
-            @Nullable LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> pubSub,
-            @Nullable Replicas replicas) {
-        this.locks = locks;
-        this.keyPrefix = keyPrefix;
-        this.retention = retention;
-        this.claimTime = claimTime;
-        this.replicas = replicas;
-        channel = locks.channel() + ":permits";
-        keys = ScriptKeys.ofPermits(connections.discovered, keyPrefix);
-        signals = pubSub == null ? null : new RedisSignals(pubSub, channel);
-        commands = new CommandBatcher(connections.commands, connections.commandsMaster, keys, PERMITS);
-        renewals = new CommandBatcher(connections.renewals, connections.renewalsMaster, keys, PERMITS);
+    RedisPermits(RedisConnections connections, RedisOptions options, String channel, Mono<Void> ping) {
+        super(connections, options, ScriptKeys.ofPermits(connections.discovered, options.keyPrefix()), SCRIPT, channel);
+        this.renewals = new CommandBatcher(connections.renewals, connections.renewalsMaster, batcher.keys, SCRIPT);
+        this.ping = ping;
+        this.signals = connections.pubSub == null
+                ? null
+                : new RedisSignals(connections.pubSub, channel, options.replicas() != null);
     }
 
     @Override
-    public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return attempt(command, null);
+    Template<AttemptResult> encode(AcquireCommand command, @Nullable Duration checkInterval, RedisTopology topology) {
+        Permits permits = command.permits();
+        String queue = checkInterval == null ? "" : ' ' + queueTerms(command, checkInterval, topology);
+        String argument = permits.count() + " " + permits.limit() + ' ' + times(command.leaseTime()) + ' '
+                + command.tokenAbove() + queue;
+        return Template.attempt(argument, "", command.leaseTime());
+    }
+
+    private String times(Duration leaseTime) {
+        return millis(leaseTime) + " " + millis(options.retention());
     }
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         return Objects.requireNonNull(signals, "signals").expectIfQueued(attempt(command, checkInterval));
-    }
-
-    private Mono<AttemptResult> attempt(AcquireCommand command, @Nullable Duration checkInterval) {
-        PermitTerms asked = terms;
-        RedisTopology topology = keys.topology();
-        // the last terms may be older than the discovery of shards
-        if (asked == null || topology == RedisTopology.SHARDED || !asked.fit(command, checkInterval)) {
-            asked = new PermitTerms(command, retention, checkInterval, claimTime, topology.flag + " " + channel);
-            terms = asked;
-        }
-        Mono<AttemptResult> attempt = Request.of(commands, PermitOperation.attempt(keyPrefix, command, asked));
-        return replicas == null ? attempt : replicas.confirm(this, command, attempt);
     }
 
     @Override
@@ -92,28 +64,25 @@ final class RedisPermits implements LockBackend, WaitQueue {
     }
 
     private Mono<RenewalResult> renew(Renewal renewal) {
-        return Request.of(renewals, PermitOperation.renew(keyPrefix, renewal, retention))
-                .map(goesOn -> goesOn
-                        ? new RenewalResult.Renewed(renewal.holder(), renewal.leaseTime())
-                        : new RenewalResult.Lost(renewal.holder()));
+        Template<RenewalResult> template = Template.of(
+                '+' + times(renewal.leaseTime()),
+                (reply, from, to) -> RedisRenewals.result(renewal, ScriptFormat.isDone(reply, from, to)));
+        return LockCommand.of(renewals, template, renewal.name(), renewal.holder());
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return Request.of(commands, PermitOperation.release(keyPrefix, name, holder));
+        return LockCommand.of(batcher, RELEASE, name, holder);
     }
 
     @Override
     public Mono<Void> leave(String name, Holder holder) {
-        return Request.of(commands, PermitOperation.leave(keyPrefix, name, holder))
-                .then();
+        return LockCommand.of(batcher, LEAVE, name, holder);
     }
 
-    /** What was pushed is not known to have been replicated. */
     @Override
     public Flux<WaitSignal> signals() {
-        Flux<WaitSignal> heard = Objects.requireNonNull(signals, "signals").signals();
-        return replicas == null ? heard : heard.map(RedisLockBackend::toBeConfirmed);
+        return Objects.requireNonNull(signals, "signals").signals();
     }
 
     @Override
@@ -122,21 +91,11 @@ final class RedisPermits implements LockBackend, WaitQueue {
     }
 
     @Override
-    public Consistency consistency() {
-        return locks.consistency();
-    }
-
-    @Override
-    public LeaseTimes leaseTimes() {
-        return locks.leaseTimes();
-    }
-
-    @Override
     public Mono<Void> ping() {
-        return locks.ping();
+        return ping;
     }
 
-    /** The connections are those of the locks. */
+    /** Does nothing, because the locks own the connections. */
     @Override
     public Mono<Void> close() {
         return Mono.empty();

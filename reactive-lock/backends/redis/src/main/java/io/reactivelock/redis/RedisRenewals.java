@@ -17,13 +17,13 @@ import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Renews many leases by few calls, each of which fails alone. */
+/** Renews many leases with few calls of {@code renew.lua}. A failed call does not affect the others. */
 final class RedisRenewals {
     private static final int RENEWALS_PER_CALL = 250;
-    private static final Holder NOBODY = new Holder(0, 0);
+    private static final Holder NO_HOLDER = new Holder(0, 0);
 
     private final RedisScript script;
-    private final String keyPrefix;
+
     private final ScriptKeys keys;
     private final MasterCheck master;
     private final LazyConnection<?> source;
@@ -31,15 +31,15 @@ final class RedisRenewals {
     /**
      * @param source provides the connection for renewals
      */
-    RedisRenewals(RedisScript script, String keyPrefix, ScriptKeys keys, MasterCheck master, LazyConnection<?> source) {
+    RedisRenewals(RedisScript script, ScriptKeys keys, MasterCheck master, LazyConnection<?> source) {
         this.script = script;
-        this.keyPrefix = keyPrefix;
+
         this.keys = keys;
         this.master = master;
         this.source = source;
     }
 
-    /** All calls leave at once, so that a node that does not answer delays nobody's leases but its own. */
+    /** Sends all calls at once, so that a silent node delays only its own leases. */
     Flux<RenewalResult> renew(StatefulConnection<String, String> connection, List<Renewal> renewals) {
         RedisException refusal = master.refusal(connection);
         if (refusal != null) {
@@ -56,11 +56,11 @@ final class RedisRenewals {
                 .onErrorMap(Exceptions::isMultiple, RedisRenewals::first);
     }
 
-    /** One script call has one slot if the server has shards. */
+    /** Splits the renewals into calls. If the server has shards, each call stays within one slot. */
     private List<List<Renewal>> calls(List<Renewal> renewals, ScriptKeys.Scope scope) {
         Collection<List<Renewal>> groups = scope == ScriptKeys.Scope.SLOT
                 ? renewals.stream()
-                        .collect(Collectors.groupingBy(renewal -> SlotHash.getSlot(key(renewal))))
+                        .collect(Collectors.groupingBy(renewal -> SlotHash.getSlot(keys.of(renewal.name()))))
                         .values()
                 : List.of(renewals);
         List<List<Renewal>> calls = new ArrayList<>();
@@ -78,30 +78,30 @@ final class RedisRenewals {
         List<byte[]> values = new ArrayList<>(2 * call.size());
         for (Renewal renewal : call) {
             values.add(bytes(renewal.holder()));
-            values.add(Long.toString(Operation.millis(renewal.leaseTime())).getBytes(US_ASCII));
+            values.add(Long.toString(ScriptFormat.millis(renewal.leaseTime())).getBytes(US_ASCII));
         }
-        return source.watch(connection, script.run(connection, declared, values).flatMap(master::vouch))
+        return source.watch(connection, script.run(connection, declared, values).flatMap(master::confirm))
                 .flatMapMany(reply -> Flux.range(0, call.size()).map(i -> result(call.get(i), reply.charAt(i) == '1')))
-                // a node refuses several keys that are divided between two; of one key alone each knows who has it
+                // While a slot moves, a node rejects keys that are on two nodes, but it redirects a single key.
                 .onErrorResume(
-                        e -> call.size() > 1 && RedisErrors.isDivided(e),
+                        e -> call.size() > 1 && RedisErrors.isSlotMoving(e),
                         e -> send(connection, call.stream().map(List::of).toList(), scope))
                 .onErrorResume(e -> keys.narrow(scope, e) == ScriptKeys.Scope.SLOT, e -> renew(connection, call))
                 .onErrorMap(e -> RedisErrors.map(call.get(0).name(), source.server(), e));
     }
 
-    private static RenewalResult result(Renewal renewal, boolean held) {
+    static RenewalResult result(Renewal renewal, boolean held) {
         return held
                 ? new RenewalResult.Renewed(renewal.holder(), renewal.leaseTime())
                 : new RenewalResult.Lost(renewal.holder());
     }
 
-    /** A renewal of what nobody has: changes nothing, and needs no right but those of every renewal. */
+    /** Renews a lease that does not exist. This changes nothing, and needs only a renewal's permissions. */
     Mono<Void> ping(StatefulConnection<String, String> connection) {
         return script.run(
                         connection,
                         keys.ofRenewals(List.of("ping"), ScriptKeys.Scope.SLOT),
-                        List.of(bytes(NOBODY), bytes(NOBODY)))
+                        List.of(bytes(NO_HOLDER), bytes(NO_HOLDER)))
                 .then();
     }
 
@@ -112,11 +112,7 @@ final class RedisRenewals {
                 .array();
     }
 
-    private String key(Renewal renewal) {
-        return LockKey.of(keyPrefix, renewal.name());
-    }
-
-    /** The error of the first call that failed; those of the others go with it. */
+    /** Returns the error of the first failed call, with the other errors suppressed. */
     private static Throwable first(Throwable composite) {
         List<Throwable> errors = Exceptions.unwrapMultiple(composite);
         Throwable first = errors.get(0);

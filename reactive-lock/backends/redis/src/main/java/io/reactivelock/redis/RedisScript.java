@@ -1,6 +1,5 @@
 package io.reactivelock.redis;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lettuce.core.RedisNoScriptException;
@@ -12,34 +11,29 @@ import io.lettuce.core.protocol.AsyncCommand;
 import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
-import io.lettuce.core.protocol.ProtocolKeyword;
 import io.lettuce.core.protocol.RedisCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
-/** A script, and how it is sent. Keys and values are UTF-8, whatever codec the connection has. */
+/** Loads a Lua script, and sends scripts and plain commands. Text is UTF-8, regardless of the connection's codec. */
 final class RedisScript {
-    private final Form digest;
-    private final Form text;
+    private static final Pattern LOADFILE = Pattern.compile("loadfile\\('([a-z-]+\\.lua)'\\)");
 
-    /** A way to send a script: the command for it, and its first argument. */
-    static final class Form {
-        final CommandType command;
-        final byte[] script;
+    /** The first argument of EVAL. */
+    final byte[] text;
 
-        private Form(CommandType command, byte[] script) {
-            this.command = command;
-            this.script = script;
-        }
-    }
+    /** The first argument of EVALSHA. A server knows the digest once it has run the text. */
+    final byte[] digest;
 
     private RedisScript(byte[] text) {
-        this.text = new Form(CommandType.EVAL, text);
-        this.digest = new Form(CommandType.EVALSHA, Base16.digest(text).getBytes(US_ASCII));
+        this.text = text;
+        this.digest = ScriptFormat.bytes(Base16.digest(text));
     }
 
     static RedisScript load(String resource) {
@@ -47,10 +41,16 @@ final class RedisScript {
     }
 
     static RedisScript of(String source) {
-        return new RedisScript(source.getBytes(UTF_8));
+        return new RedisScript(ScriptFormat.bytes(source));
     }
 
+    /** Reads a script. Redis has no files, so each {@code loadfile('name.lua')} becomes that file as a function. */
     static String source(String resource) {
+        return LOADFILE.matcher(read(resource))
+                .replaceAll(call -> Matcher.quoteReplacement("(function(...)\n" + source(call.group(1)) + "\nend)"));
+    }
+
+    private static String read(String resource) {
         try (InputStream in = RedisScript.class.getResourceAsStream(resource)) {
             if (in == null) {
                 throw new IllegalStateException("script " + resource + " is not on the class path");
@@ -61,66 +61,51 @@ final class RedisScript {
         }
     }
 
-    /** By its digest, which the server knows once it has seen the text. */
-    Form digest() {
-        return digest;
-    }
-
-    /** In full. */
-    Form text() {
-        return text;
-    }
-
-    /**
-     * Sends the script by its digest, and in full where the server does not know it: such a server has run nothing, so no effect
-     * is repeated.
-     */
+    /** Sends the digest, and then the text if the server does not know it. Such a server has not run the first call. */
     Mono<String> run(StatefulConnection<String, String> connection, List<String> keys, List<byte[]> values) {
-        return send(connection, digest, keys, values)
-                .onErrorResume(RedisNoScriptException.class, e -> send(connection, text, keys, values));
+        return send(connection, CommandType.EVALSHA, () -> args(digest, keys, values))
+                .onErrorResume(
+                        RedisNoScriptException.class,
+                        e -> send(connection, CommandType.EVAL, () -> args(text, keys, values)));
     }
 
-    private static Mono<String> send(
-            StatefulConnection<String, String> connection, Form form, List<String> keys, List<byte[]> values) {
-        return send(connection, form.command, () -> {
-            CommandArgs<String, String> args =
-                    args().add(form.script).add(keys.size()).addKeys(keys);
-            values.forEach(args::add);
-            return args;
-        });
+    private static CommandArgs<String, String> args(byte[] script, List<String> keys, List<byte[]> values) {
+        CommandArgs<String, String> args = args().add(script).add(keys.size()).addKeys(keys);
+        values.forEach(args::add);
+        return args;
     }
 
-    /** Sends any command. Every subscription sends; a cancel takes back a command that waits in the client. */
+    static CommandArgs<String, String> args() {
+        return new CommandArgs<>(StringCodec.UTF8);
+    }
+
+    /** Sends a command at every subscription. A cancellation withdraws a command that Lettuce has not written yet. */
     static Mono<String> send(
             StatefulConnection<String, String> connection,
-            ProtocolKeyword type,
+            CommandType type,
             Supplier<CommandArgs<String, String>> args) {
         return Mono.fromFuture(() -> dispatch(connection, type, args.get()));
     }
 
     /**
-     * Sends a command now. To cancel it takes it back while it waits in the client, as it does while the client is not connected.
+     * Sends a command now. Cancelling the result withdraws a command that Lettuce has not written yet.
      *
-     * <p>A reply is one string, never an array. Lettuce sends a command again whose reply was cut off, and reads the new reply into
-     * the same output: an array would begin with the elements of the old one.
+     * <p>The reply must be one string, never an array. If a reply is cut off, Lettuce repeats the command and reads the
+     * new reply into the same output, so an array would start with the elements of the old reply.
      */
     static AsyncCommand<String, String, String> dispatch(
-            StatefulConnection<String, String> connection, ProtocolKeyword type, CommandArgs<String, String> args) {
+            StatefulConnection<String, String> connection, CommandType type, CommandArgs<String, String> args) {
         AsyncCommand<String, String, String> command =
                 new AsyncCommand<>(new Command<>(type, new ValueOutput<>(StringCodec.UTF8), args));
-        RedisCommand<String, String, String> written = connection.dispatch(command);
-        if (written != command) {
-            // Cluster wraps the command and asks the wrapper whether to write; the wrapper does not see a cancel
+        RedisCommand<String, String, String> wrapper = connection.dispatch(command);
+        if (wrapper != command) {
+            // A Cluster connection writes the wrapper, which would not see a cancellation.
             command.onComplete((value, error) -> {
                 if (error != null) {
-                    written.completeExceptionally(error);
+                    wrapper.completeExceptionally(error);
                 }
             });
         }
         return command;
-    }
-
-    static CommandArgs<String, String> args() {
-        return new CommandArgs<>(StringCodec.UTF8);
     }
 }

@@ -19,7 +19,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** What a client hears on its channel. */
+/** Subscribes to a client's channel, and turns the scripts' messages into signals. */
 final class RedisSignals {
     private static final Logger LOG = Loggers.getLogger(RedisSignals.class);
     private static final String PRINTABLE =
@@ -28,18 +28,25 @@ final class RedisSignals {
     private final LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> connection;
     private final String channel;
 
-    RedisSignals(LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> connection, String channel) {
+    /** Makes a waiter confirm each hand-off with an attempt: the grant may lack its replicas, or its legacy keys. */
+    private final boolean confirmsHandOffs;
+
+    RedisSignals(
+            LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> connection,
+            String channel,
+            boolean confirmsHandOffs) {
         this.connection = connection;
         this.channel = channel;
+        this.confirmsHandOffs = confirmsHandOffs;
     }
 
     /**
-     * Refuses a connection whose codec would subscribe to other channels than scripts publish on, or read other messages than they
-     * publish: no hand-off would ever arrive, and nobody would be told. Channels and messages are printable ASCII.
+     * Rejects a codec that changes channel names or messages, because hand-offs would be lost without any error.
+     * Channels and messages are printable ASCII.
      */
     static void requireCodec(StatefulRedisPubSubConnection<String, String> connection) {
         RedisCodec<String, String> codec = codec(connection);
-        if (!keeps(codec)) {
+        if (!keepsText(codec)) {
             throw new IllegalArgumentException(
                     "the connection for pub/sub needs a codec that writes and reads keys and values as they are, like"
                             + " StringCodec.UTF8; hand-offs would never arrive with "
@@ -47,26 +54,26 @@ final class RedisSignals {
         }
     }
 
-    /** Lettuce 6 has the method on its own connections only, not on the interface, which is all that a wrapper of them has. */
+    /** Lettuce 6 has {@code getCodec} on the implementation only. A wrapped connection offers only the interface. */
     private static RedisCodec<String, String> codec(StatefulRedisPubSubConnection<String, String> connection) {
         return connection instanceof StatefulRedisConnectionImpl<String, String> lettuce
                 ? lettuce.getCodec()
                 : connection.getCodec();
     }
 
-    private static boolean keeps(RedisCodec<String, String> codec) {
+    private static boolean keepsText(RedisCodec<String, String> codec) {
         String text = "lock:wake:" + PRINTABLE;
         ByteBuffer bytes = US_ASCII.encode(text);
         try {
             return codec.encodeKey(text).equals(bytes)
                     && text.equals(codec.decodeKey(bytes.duplicate()))
                     && text.equals(codec.decodeValue(bytes.duplicate()));
-        } catch (RuntimeException e) { // as a codec throws that expects what it has written itself
+        } catch (RuntimeException e) { // some codecs can decode only their own output
             return false;
         }
     }
 
-    /** Nothing is dropped when the consumer is slow: there is at most about one message for each waiter of this client. */
+    /** Buffers without a limit for a slow subscriber: there is about one message per waiter of this client. */
     Flux<WaitSignal> signals() {
         return connection
                 .get()
@@ -83,7 +90,7 @@ final class RedisSignals {
                 .onErrorComplete(e -> connection.isReplaced(opened));
     }
 
-    /** Lets a waiter without heartbeats find a silent subscription. */
+    /** Lets a waiter without heartbeats detect a silent subscription. */
     Mono<AttemptResult> expectIfQueued(Mono<AttemptResult> attempt) {
         return attempt.doOnNext(result -> {
             if (result instanceof AttemptResult.Queued) {
@@ -92,24 +99,29 @@ final class RedisSignals {
         });
     }
 
+    /** Starts the watchdog, which replaces the connection unless a message or a PING proves that it works. */
+    void expectMessage() {
+        connection.expectReply();
+    }
+
     Mono<Void> connect() {
         return connection.get().then().onErrorMap(e -> RedisErrors.map(RedisErrors.NO_LOCK, connection.server(), e));
     }
 
-    /** Reads what {@code lock.lua} publishes. */
-    private static WaitSignal read(String message) {
+    /** Parses a message of {@code lock-rules.lua} or {@code queue.lua}. */
+    private WaitSignal parse(String message) {
         if (message.isEmpty()) {
             return new WaitSignal.Heartbeat();
         }
         if (message.equals("?")) {
-            return new WaitSignal.Recheck(); // the server has forgotten this client, and so perhaps its waiters
+            return new WaitSignal.Recheck(); // the server may have dropped this client's waiters
         }
         String[] words = message.split(" ", -1);
         if (words.length == 1) {
             return new WaitSignal.Contended(Holder.parse(message));
         }
-        if (words.length == 5) {
-            // granted by a server that this waiter has not asked: the time on its clock could not be compared
+        // A grant without a time comes from another server than the waiter's attempt went to, so its age is unknown.
+        if (words.length == 5 || (words.length == 6 && confirmsHandOffs)) {
             return new WaitSignal.Turn(Holder.parse(words[0]));
         }
         return new WaitSignal.HandOff(
@@ -119,7 +131,7 @@ final class RedisSignals {
                         Integer.parseInt(words[2]),
                         words[3].equals("1"),
                         Duration.ofMillis(Long.parseLong(words[4]))),
-                Operation.micros(Long.parseLong(words[5])));
+                ScriptFormat.ofMicros(Long.parseLong(words[5])));
     }
 
     private final class Subscription extends RedisPubSubAdapter<String, String> {
@@ -158,7 +170,7 @@ final class RedisSignals {
             }
         }
 
-        /** The subscription began, or began anew on another connection: Lettuce subscribes again by itself. */
+        /** Also runs after a reconnect, when Lettuce has subscribed again. Messages may have been lost meanwhile. */
         @Override
         public void subscribed(String subscribed, long count) {
             if (subscribed.equals(channel)) {
@@ -166,7 +178,7 @@ final class RedisSignals {
             }
         }
 
-        /** Someone else ended it: another subscriber of this backend that was cancelled, or the owner of the connection. */
+        /** Subscribes again if another subscriber of this backend, or the connection's owner, has unsubscribed. */
         @Override
         public void unsubscribed(String unsubscribed, long count) {
             if (unsubscribed.equals(channel)) {
@@ -179,9 +191,9 @@ final class RedisSignals {
             if (from.equals(channel)) {
                 WaitSignal signal;
                 try {
-                    signal = read(message);
+                    signal = parse(message);
                 } catch (RuntimeException e) {
-                    LOG.warn("Someone else publishes on {}: {}", channel, message, e);
+                    LOG.warn("Ignored a foreign message on {}: {}", channel, message, e);
                     return;
                 }
                 sink.next(signal);

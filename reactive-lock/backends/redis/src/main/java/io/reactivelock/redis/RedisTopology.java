@@ -3,30 +3,26 @@ package io.reactivelock.redis;
 /** How Redis is deployed, as far as the protocol depends on it. */
 enum RedisTopology {
     /** Standalone, or behind Sentinel: one connection reaches every lock. */
-    ONE_MASTER(100, 2, "1"),
+    ONE_MASTER(100, 2),
 
     /** Several shards behind one address, known from a CROSSSLOT reply. A call is bound to one slot. */
-    SHARDED(1, Integer.MAX_VALUE, "0"),
+    SHARDED(1, Integer.MAX_VALUE),
 
     /**
-     * A call is bound to one slot, and Lettuce pipelines the calls to each node, so each operation leaves alone and at once. No node
-     * knows the locks of the others, so no heartbeat can stand for the waiters of a client.
+     * A call is bound to one slot, and Lettuce pipelines the calls to each node, so each command is sent alone and at
+     * once. No node knows all locks, so a heartbeat cannot cover all waiters of a client.
      */
-    CLUSTER(1, Integer.MAX_VALUE, "0");
+    CLUSTER(1, Integer.MAX_VALUE);
 
-    /** The most operations in one script call, so that it occupies Redis for less than a millisecond. */
-    final int operationsPerCall;
+    /** The most commands in one batch, so that it occupies Redis for less than a millisecond. */
+    final int maxBatchSize;
 
-    /** With this many calls in flight, further operations wait. A full call leaves in any case. */
-    final int callsInFlight;
+    /** With this many batches in flight, further commands wait. A full batch is sent in any case. */
+    final int maxBatchesInFlight;
 
-    /** What scripts are told: 1 where one server has all locks and hears all clients, 0 otherwise. */
-    final String flag;
-
-    RedisTopology(int operationsPerCall, int callsInFlight, String flag) {
-        this.operationsPerCall = operationsPerCall;
-        this.callsInFlight = callsInFlight;
-        this.flag = flag;
+    RedisTopology(int maxBatchSize, int maxBatchesInFlight) {
+        this.maxBatchSize = maxBatchSize;
+        this.maxBatchesInFlight = maxBatchesInFlight;
     }
 
     ScriptKeys.Scope scope() {

@@ -12,22 +12,21 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The WAITs on one connection, one at a time: Redis keeps all that follows on the connection until it has answered. The answer to one
- * is that to all who asked before it was sent, for it counts the replicas that have all that the connection wrote. Those who ask
- * meanwhile share the next one.
+ * Sends the WAITs of one connection, one at a time, because a WAIT blocks all later commands. A WAIT covers every
+ * earlier write of the connection, so the grants that arrive during one WAIT share the next.
  */
 final class ReplicaWaits implements RedisConnectionStateListener {
     final StatefulConnection<String, String> connection;
     private final int replicas;
     private final Duration timeout;
 
-    /** How often the connection broke. */
-    private final AtomicLong breaks = new AtomicLong();
+    /** Counts the disconnects. */
+    private final AtomicLong disconnects = new AtomicLong();
 
     /** Guarded by this. */
-    private boolean underWay;
+    private boolean inFlight;
 
-    /** Guarded by this. The answer to the WAIT that is to be sent next; null if nobody needs one. */
+    /** Guarded by this. The result of the next WAIT; null if no grant needs one. */
     private @Nullable CompletableFuture<Long> next;
 
     ReplicaWaits(StatefulConnection<String, String> connection, int replicas, Duration timeout) {
@@ -36,16 +35,16 @@ final class ReplicaWaits implements RedisConnectionStateListener {
         this.timeout = timeout;
     }
 
-    long breaks() {
-        return breaks.get();
+    long disconnects() {
+        return disconnects.get();
     }
 
     @Override
     public void onRedisDisconnected(RedisChannelHandler<?, ?> broken) {
-        breaks.incrementAndGet();
+        disconnects.incrementAndGet();
     }
 
-    /** How many replicas have what was written on the connection before this is subscribed to. A cancel leaves it to the others. */
+    /** Emits how many replicas have all writes so far. A cancellation does not cancel the shared WAIT. */
     Mono<Long> acknowledged() {
         return Mono.fromFuture(this::join, true);
     }
@@ -56,8 +55,8 @@ final class ReplicaWaits implements RedisConnectionStateListener {
         synchronized (this) {
             answer = next == null ? new CompletableFuture<>() : next;
             next = answer;
-            first = !underWay;
-            underWay = true;
+            first = !inFlight;
+            inFlight = true;
         }
         if (first) {
             sendNext();
@@ -70,11 +69,11 @@ final class ReplicaWaits implements RedisConnectionStateListener {
         synchronized (this) {
             answer = next;
             next = null;
-            underWay = answer != null;
+            inFlight = answer != null;
         }
         if (answer != null) {
             send().whenComplete((count, error) -> {
-                // they come first, for what they give back must not stand behind the next WAIT
+                // Complete first, so that the release of an unconfirmed grant is not stuck behind the next WAIT.
                 if (error == null) {
                     answer.complete(count);
                 } else {
@@ -85,7 +84,7 @@ final class ReplicaWaits implements RedisConnectionStateListener {
         }
     }
 
-    @SuppressWarnings("CatchingUnchecked") // an Error of the driver, too, is an answer to those who wait for one
+    @SuppressWarnings("CatchingUnchecked") // even after an Error of the driver, the grants need an answer
     private CompletionStage<Long> send() {
         try {
             StatefulRedisConnection<String, String> master = (StatefulRedisConnection<String, String>) connection;

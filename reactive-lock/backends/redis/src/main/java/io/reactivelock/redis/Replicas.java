@@ -12,42 +12,57 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Takes a grant for one only when enough replicas have it, by {@code WAIT} on the connection that wrote it. Lettuce sends a WAIT
- * again after a reconnect, and that may lead to another master, whose replicas say nothing of the grant; so a connection that broke
- * meanwhile counts as no replica at all. // D10
+ * Accepts a grant only when enough replicas have it, as a {@code WAIT} on the same connection reports. After a
+ * reconnect, Lettuce repeats the WAIT, possibly on a master that never had the grant. So a disconnect counts as zero
+ * replicas. (D10)
  */
 final class Replicas {
+    private static final Duration MIN_TIMEOUT = Duration.ofMillis(1);
+
     private final LazyConnection<? extends StatefulConnection<String, String>> connection;
     private final int replicas;
     private final Duration timeout;
     private final AtomicReference<@Nullable ReplicaWaits> waits = new AtomicReference<>();
 
-    Replicas(LazyConnection<? extends StatefulConnection<String, String>> connection, int replicas, Duration timeout) {
-        this.connection = connection;
+    Replicas(RedisConnections connections, int replicas, Duration timeout) {
+        if (replicas < 1) {
+            throw new IllegalArgumentException("the number of replicas is 1 or more, not " + replicas);
+        }
+        if (timeout.compareTo(MIN_TIMEOUT) < 0) {
+            throw new IllegalArgumentException("the wait for replicas is at least " + MIN_TIMEOUT + ", not " + timeout);
+        }
+        if (connections.topology == RedisTopology.CLUSTER) {
+            throw new IllegalStateException(
+                    "replicas are waited for on one connection; a Cluster has one for each node");
+        }
+        this.connection = connections.commands;
         this.replicas = replicas;
         this.timeout = timeout;
         connection.allowBlocking(timeout);
     }
 
-    /** Lets a grant pass that enough replicas have, and every other answer; any other grant is given back. */
+    /** Runs the attempt. Releases a grant that too few replicas have, and fails. Other results pass unchanged. */
     Mono<AttemptResult> confirm(LockBackend locks, AcquireCommand command, Mono<AttemptResult> attempt) {
         return connection
                 .get()
                 .onErrorMap(e -> RedisErrors.map(command.name(), connection.server(), e))
                 .flatMap(opened -> {
-                    ReplicaWaits waiting = waits(opened);
-                    long before = waiting.breaks();
+                    ReplicaWaits shared = waits(opened);
+                    long disconnects = shared.disconnects();
                     return attempt.flatMap(result -> result instanceof AttemptResult.Granted
-                            ? connection
-                                    .watch(opened, waiting.acknowledged())
-                                    .onErrorMap(e -> RedisErrors.map(command.name(), connection.server(), e))
-                                    .map(count -> waiting.breaks() == before ? count : 0)
-                                    .filter(count -> count >= replicas)
-                                    .<AttemptResult>map(enough -> result)
-                                    .switchIfEmpty(Mono.error(() -> tooFew(command.name())))
+                            ? awaitReplicas(shared, disconnects, command.name())
+                                    .thenReturn(result)
                                     .onErrorResume(e -> giveBack(locks, command, e))
                             : Mono.just(result));
                 });
+    }
+
+    private Mono<Long> awaitReplicas(ReplicaWaits shared, long disconnectsBefore, String lockName) {
+        return connection
+                .watch(shared.connection, shared.acknowledged())
+                .onErrorMap(e -> RedisErrors.map(lockName, connection.server(), e))
+                .filter(count -> count >= replicas && shared.disconnects() == disconnectsBefore)
+                .switchIfEmpty(Mono.error(() -> tooFew(lockName)));
     }
 
     private static Mono<AttemptResult> giveBack(LockBackend locks, AcquireCommand command, Throwable reason) {

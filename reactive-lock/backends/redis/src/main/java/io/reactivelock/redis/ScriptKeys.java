@@ -1,8 +1,5 @@
 package io.reactivelock.redis;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
-import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -10,7 +7,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The keys that a script may touch beside the key of each operation. Strict servers reject undeclared keys. */
+/** Names the keys of one key prefix, and knows which of them a call declares. Strict servers reject undeclared keys. */
 final class ScriptKeys {
     /** The keys that one call declares. */
     enum Scope {
@@ -18,43 +15,91 @@ final class ScriptKeys {
         SERVER,
         /** The keys of one lock. */
         SLOT,
-        /** The operation's key alone: while a slot moves, Redis rejects several keys unless all of them exist. */
+        /** The command's key alone: while a slot moves, Redis rejects several keys unless all of them exist. */
         MOVING_SLOT
     }
 
-    private static final byte[] NOTHING = {};
-    private static final byte[][] QUEUE = bytes(":wait", ":waiters");
-    private static final byte[][] LEGACY = bytes(":lock", ":token", ":wait", ":waiters");
+    static final byte[][] QUEUE_SUFFIXES = bytes(":wait", ":waiters");
+    static final byte[][] LEGACY_SUFFIXES = bytes(":lock", ":token", ":wait", ":waiters");
+    private static final byte[][] NONE = {};
 
     private final AtomicReference<RedisTopology> topology;
-    private final String keyPrefix;
-    private final @Nullable String legacyKeyPrefix;
+    private final String prefix;
+    private final String suffix;
+    private final @Nullable String legacyPrefix;
     private final byte[][] shared;
-
-    /**
-     * @param topology shared by all users of the same connections, so that one CROSSSLOT reply informs all of them
-     */
-    ScriptKeys(AtomicReference<RedisTopology> topology, String keyPrefix, @Nullable String legacyKeyPrefix) {
-        this(topology, keyPrefix, legacyKeyPrefix, bytes(keyPrefix + ":wake:clients", keyPrefix + ":watched"));
-    }
 
     private ScriptKeys(
             AtomicReference<RedisTopology> topology,
-            String keyPrefix,
-            @Nullable String legacyKeyPrefix,
+            String prefix,
+            String suffix,
+            @Nullable String legacyPrefix,
             byte[][] shared) {
         this.topology = topology;
-        this.keyPrefix = keyPrefix;
-        this.legacyKeyPrefix = legacyKeyPrefix;
+        this.prefix = prefix;
+        this.suffix = suffix;
+        this.legacyPrefix = legacyPrefix;
         this.shared = shared;
     }
 
-    static ScriptKeys ofPermits(AtomicReference<RedisTopology> topology, String keyPrefix) {
-        return new ScriptKeys(topology, keyPrefix, null, bytes());
+    /**
+     * Creates the keys of locks.
+     *
+     * @param topology shared by all users of the same connections, so that one CROSSSLOT reply informs all of them
+     */
+    static ScriptKeys ofLocks(AtomicReference<RedisTopology> topology, String prefix, @Nullable String legacyPrefix) {
+        return new ScriptKeys(topology, prefix, "", legacyPrefix, bytes(prefix + ":wake:clients", prefix + ":watched"));
+    }
+
+    static ScriptKeys ofPermits(AtomicReference<RedisTopology> topology, String prefix) {
+        return new ScriptKeys(topology, prefix, ":permits", null, NONE);
     }
 
     private static byte[][] bytes(String... texts) {
-        return Stream.of(texts).map(text -> text.getBytes(US_ASCII)).toArray(byte[][]::new);
+        return Stream.of(texts).map(ScriptFormat::bytes).toArray(byte[][]::new);
+    }
+
+    /**
+     * Returns a key whose hash tag is the lock name, so that all keys of a lock share a slot. A hash tag ends at the
+     * first closing brace, so the name's own are escaped. A prefix has no braces. (A8)
+     */
+    static String key(String prefix, String name, String suffix) {
+        String tag = name.indexOf('}') < 0 && name.indexOf('%') < 0
+                ? name
+                : name.replace("%", "%25").replace("}", "%7D");
+        return prefix + ":{" + tag + '}' + suffix;
+    }
+
+    /** Returns the key of a name's lock or permits. */
+    String of(String name) {
+        return key(prefix, name, suffix);
+    }
+
+    boolean hasLegacy() {
+        return legacyPrefix != null;
+    }
+
+    /** Returns the common start of a lock's legacy keys. */
+    String legacy(String name) {
+        return key(Objects.requireNonNull(legacyPrefix, "legacyPrefix"), name, "");
+    }
+
+    /** Returns the keys that a call declares once, for all of its locks. */
+    byte[][] shared(Scope scope) {
+        return scope == Scope.SERVER ? shared : NONE;
+    }
+
+    /** Returns the keys for a call of {@code renew.lua}. */
+    List<String> ofRenewals(List<String> names, Scope scope) {
+        List<String> keys = new ArrayList<>(names.size() + 1);
+        names.forEach(name -> keys.add(of(name)));
+        if (hasLegacy()) {
+            names.forEach(name -> keys.add(legacy(name) + ":lock"));
+        }
+        if (scope == Scope.SERVER) {
+            keys.add(prefix + ":watched");
+        }
+        return keys;
     }
 
     RedisTopology topology() {
@@ -68,51 +113,6 @@ final class ScriptKeys {
             topology.set(RedisTopology.SHARDED);
             return Scope.SLOT;
         }
-        return rejected == Scope.SLOT && RedisErrors.isDivided(error) ? Scope.MOVING_SLOT : null;
-    }
-
-    /** Returns how many keys {@link #write} writes. */
-    int count(List<Request.PendingCommand<?>> commands, Scope scope) {
-        int count = commands.size() + (scope == Scope.SERVER ? shared.length : 0);
-        for (int i = 0; scope != Scope.MOVING_SLOT && i < commands.size(); i++) {
-            if (commands.get(i).operation.hasQueue()) {
-                count += QUEUE.length + (legacyKeyPrefix == null ? 0 : LEGACY.length);
-            }
-        }
-        return count;
-    }
-
-    /** Writes the keys in the order that {@code lock.lua} describes. */
-    void write(ByteBuf out, List<Request.PendingCommand<?>> commands, Scope scope) {
-        for (int i = 0; i < commands.size(); i++) {
-            Resp.string(out, commands.get(i).operation.key);
-        }
-        for (int i = 0; scope != Scope.MOVING_SLOT && i < commands.size(); i++) {
-            Operation<?> operation = commands.get(i).operation;
-            if (operation.hasQueue()) {
-                Resp.strings(out, operation.key, QUEUE);
-                if (legacyKeyPrefix != null) {
-                    Resp.strings(out, LockKey.bytes(legacyKeyPrefix, operation.lockName), LEGACY);
-                }
-            }
-        }
-        if (scope == Scope.SERVER) {
-            Resp.strings(out, NOTHING, shared);
-        }
-    }
-
-    /** Returns the keys for a call of {@code renew.lua}. */
-    List<String> ofRenewals(List<String> names, Scope scope) {
-        List<String> keys = new ArrayList<>(names.size() + 1);
-        names.forEach(name -> keys.add(LockKey.of(keyPrefix, name)));
-        if (legacyKeyPrefix != null) {
-            for (String name : names) {
-                keys.add(LockKey.of(legacyKeyPrefix, name) + ":lock");
-            }
-        }
-        if (scope == Scope.SERVER) {
-            keys.add(keyPrefix + ":watched");
-        }
-        return keys;
+        return rejected == Scope.SLOT && RedisErrors.isSlotMoving(error) ? Scope.MOVING_SLOT : null;
     }
 }

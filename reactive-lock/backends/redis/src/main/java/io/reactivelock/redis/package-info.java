@@ -6,7 +6,19 @@
  * locks.withLock(LockRequest.of("order:42"), lease -> charge(order)).subscribe();
  * }</pre>
  *
- * <p>Each operation is one Lua script, so it is one step on the server. The scripts stand beside the classes.
+ * <p>Each command runs inside a Lua script, so it is atomic. An acquire takes this path:
+ *
+ * <ol>
+ *   <li>{@code RedisLocks} encodes it as a {@code LockCommand}.
+ *   <li>{@code CommandBatcher} collects concurrent commands into a {@code CommandBatch}, which is one script call.
+ *   <li>{@code lock.lua} takes a free lock itself. It passes all other cases to {@code lock-rules.lua}, which keeps its
+ *       waiters with {@code queue.lua}.
+ *   <li>A release hands the lock to the first waiter, and {@code RedisSignals} receives the notification.
+ * </ol>
+ *
+ * <p>Permits take the same path through {@code RedisPermits}, {@code permits.lua} and {@code permit-rules.lua}.
+ * {@code RedisRenewals} runs {@code renew.lua} on a second connection. The header of each script describes its formats.
+ * Clients of different versions share a server, so stored values and published messages must not change.
  */
 @NullMarked
 package io.reactivelock.redis;

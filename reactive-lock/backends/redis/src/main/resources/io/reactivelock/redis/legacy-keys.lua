@@ -1,11 +1,12 @@
--- Opens a lock in key format 1. LockScripts makes this file the function legacy_lock(key), where key is the lock's key in format 2.
--- Clients of format 1 read and write the same keys, so none of these layouts may change:
+-- Opens a lock in key format 1. LockScripts makes this file the function legacy_lock(key), where key is the lock's
+-- key in format 2. Clients of format 1 read and write the same keys, so none of these layouts may change:
 --
---   <prefix>:{<name>}:lock     "<holder>:<token>", then ":<tokens>:<channel>" for a block of tokens; expires with the lease
---   <prefix>:{<name>}:token    "<holder of the last release>:" or nothing, "<last token>", then "+" while the queue has waiters
+--   <prefix>:{<name>}:lock     "<holder>:<token>", then ":<tokens>:<channel>" for a block of tokens;
+--                              expires with the lease
+--   <prefix>:{<name>}:token    "<holder of the last release>:" or nothing, "<last token>", then "+" with waiters
 --   <prefix>:{<name>}:wait     a sorted set of holders by time of arrival
---   <prefix>:{<name>}:waiters  a hash: holder -> "<next check, µs> <dead after, µs> <claim time, ms> <token floor> <tokens> <channel>
---                              <receivers that a hand-off needs to count as heard>"
+--   <prefix>:{<name>}:waiters  a hash: holder -> "<next check, µs> <dead after, µs> <claim time, ms> <token floor>
+--                              <tokens> <channel> <receivers that a hand-off needs to count as heard>"
 --
 -- A holder is 32 hexadecimal digits. Tokens are strings of digits, because a Lua number is exact only up to 2^53.
 
@@ -14,11 +15,12 @@ local QUEUE_RETENTION = 600000       -- 10 minutes
 local MAX_TOKEN = '9223372036854775807'
 local MISSED_CHECKS = 3              -- a waiter that stays silent for so many intervals is dead
 local PLACES = 8                     -- a waiter so many places back checks half as often as the first
-local MAX_DEAD = 64                  -- how many dead waiters one operation removes
+local MAX_DEAD = 64                  -- how many dead waiters one command removes
 
 local call, try, match, sub, format = redis.call, redis.pcall, string.match, string.sub, string.format
 local stem = LEGACY_PREFIX .. ':' .. match(key, '{.*')
-local lock_key, token_key, wait_key, waiters_key = stem .. ':lock', stem .. ':token', stem .. ':wait', stem .. ':waiters'
+local lock_key, token_key = stem .. ':lock', stem .. ':token'
+local wait_key, waiters_key = stem .. ':wait', stem .. ':waiters'
 
 local function fail(text)
   error({err = text}, 0)
@@ -40,8 +42,8 @@ local function add(digits, n)
   return high == '' and format('%.0f', low) or high .. format('%015.0f', low)
 end
 
--- While a slot moves, a node refuses a command with several keys unless it has them all. A GET on the importing node would report
--- a lock as free that is still held on the other node.
+-- While a slot moves, a node refuses a command with several keys unless it has them all. A GET on the importing node
+-- would report a lock as free that is still held on the other node.
 local found = try('MGET', lock_key, token_key)
 if found.err then
   fail(found.err)
@@ -75,7 +77,8 @@ local function set(name, value, milliseconds, exists)
 end
 
 local function write_record()
-  record = set(token_key, (released == '' and '' or released .. ':') .. last .. (waiting and '+' or ''), TOKEN_RETENTION, record)
+  local value = (released == '' and '' or released .. ':') .. last .. (waiting and '+' or '')
+  record = set(token_key, value, TOKEN_RETENTION, record)
 end
 
 -- Stores a grant of count tokens, starting at first.
@@ -86,7 +89,8 @@ local function store(holder, milliseconds, first, count, channel)
   end
   last, released = final, released == holder and '' or released
   write_record()
-  held = set(lock_key, holder .. ':' .. first .. (count == '1' and '' or ':' .. count .. ':' .. channel), milliseconds, held)
+  local block = count == '1' and '' or ':' .. count .. ':' .. channel
+  held = set(lock_key, holder .. ':' .. first .. block, milliseconds, held)
   owner, token, home = holder, first, count ~= '1' and channel or nil
 end
 
@@ -111,7 +115,8 @@ local function next_turn(asking)
     end
     local dead_after, claim, floor, count, channel =
       match(type(entry) == 'string' and entry or '', '^%d+ (%d+) (%d+) (%d+) (%d+) (%S+) %d$')
-    if dead_after and first ~= owner and greater(dead_after, time) and pcall(store, first, claim, next_token(floor), count, channel) then
+    if dead_after and first ~= owner and greater(dead_after, time)
+      and pcall(store, first, claim, next_token(floor), count, channel) then
       try('PUBLISH', channel, table.concat({first, token, count, waiting and '1' or '0', claim, time}, ' '))
       return first
     end
@@ -177,7 +182,8 @@ end
 -- Hands the lock to the next waiter, or frees it.
 function lock.pass_on()
   if not (waiting and next_turn()) then
-    call('PEXPIRE', lock_key, 0) -- before the SET: a server that is out of memory refuses a script whose first write is a SET
+    -- Comes before the SET: a server that is out of memory refuses a script that starts with a SET.
+    call('PEXPIRE', lock_key, 0)
     if last then
       write_record()
     end

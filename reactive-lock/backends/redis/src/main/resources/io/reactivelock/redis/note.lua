@@ -1,6 +1,6 @@
--- Leaves a note beside a lock, unless there is one of a later holder.
+-- Writes a lock's note, unless a later holder has written one.
 --
--- KEYS  the note: "<token> <server time of the first note under it, µs> <text>"
+-- KEYS  the note: "<token> <server time of this token's first note, µs> <text>"
 -- ARGV  token, text, how long the note is kept in ms
 -- Reply: 1, or 0 if there is a note with a higher token.
 
@@ -9,7 +9,7 @@ local last, since
 if stored then
   last, since = string.match(stored, '^(%d+) (%d+) ')
   if not last then
-    return {err = 'FOREIGNKEY the key is not of a note'} -- as it is; error_reply puts ERR before it from Redis 7 on
+    return {err = 'FOREIGNKEY the key is not of a note'} -- redis.error_reply would prepend ERR since Redis 7
   elseif #last > #token or #last == #token and last > token then
     return '0'
   end

@@ -1,17 +1,17 @@
--- Starts lease times anew, each if its holder still has the lock.
+-- Renews leases, each only if its holder still has the lock.
 --
--- KEYS  locks, as lock.lua writes them; the last key is the set of watched locks, unless the server has shards
+-- KEYS  the locks, as lock-rules.lua describes them; then <prefix>:watched, unless the server has shards
 -- ARGV  for each lock: holder, lease time in ms
--- Reply: one digit for each lock, 1 if the lease goes on, 0 if this holder has the lock no longer.
+-- Reply: one digit for each lock, 1 if the lease was renewed, 0 if it is lost.
 
 local count = math.floor(#ARGV / 2)
 local held = redis.call('MGET', unpack(KEYS, 1, count))
 local renewed, find, sub = {}, string.find, string.sub
-local lease_time, retention, expiry -- of the last one: most are alike
+local lease_time, retention, expiry -- of the previous lease; most leases have the same
 local watched = sub(KEYS[#KEYS], -8) == ':watched' and KEYS[#KEYS]
 local now
 
--- Others wait for this lock, and know when the lease would have ended that they found: it ends earlier now.
+-- Makes a heartbeat report the lock at its new end. Its waiters still expect the later end that they were told.
 local function watch(lock)
   now = now or redis.call('TIME')
   if redis.pcall('ZADD', watched, string.format('%.0f', now[1] * 1e6 + now[2] + lease_time * 1000), lock) == 1 then
@@ -21,7 +21,7 @@ end
 
 for i = 1, count do
   local record = held[i]
-  -- MGET reads a key of another type as missing: then this holder has nothing there either
+  -- MGET reads a key of another type as missing. The lease is lost in both cases.
   local place = record and find(record, '-', 1, true)
   if place and find(record, ARGV[2 * i - 1], place + 4, true) == place + 4 then
     local asked, kept = ARGV[2 * i], sub(record, place + 20, place + 26)

@@ -38,7 +38,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** What leaves together, in which order, and how one command's fate affects the others. A server that nobody else uses. */
+/** How commands are batched, ordered and isolated from each other's failures, on a dedicated server. */
 class CommandBatcherTest {
     private static final Pattern EVALSHA = Pattern.compile("cmdstat_evalsha:calls=\\d+,usec=(\\d+)");
 
@@ -70,12 +70,12 @@ class CommandBatcherTest {
     }
 
     @Test
-    @DisplayName("requests that come while calls are under way leave together, each with its own answer")
-    void leavesTogether() {
+    @DisplayName("commands that arrive while calls are in flight form one batch, and each gets its own reply")
+    void formsOneBatch() {
         fixture.tryAcquire("n7", holder());
 
         Map<String, Long> cost = fixture.cost(() -> {
-            List<AttemptResult> results = meanwhile(() -> Flux.range(0, 64)
+            List<AttemptResult> results = batched(() -> Flux.range(0, 64)
                     .flatMapSequential(i -> backend.tryAcquire(command("n" + i, holder())), 64)
                     .collectList());
             assertThat(results).hasSize(64);
@@ -84,29 +84,29 @@ class CommandBatcherTest {
             assertThat(results).allMatch(Granted.class::isInstance);
         });
 
-        // two that were under way, and the one in which all others left
+        // two single calls, and one batch with all other commands
         assertThat(cost).containsEntry("evalsha", 3L).containsEntry("time", 3L);
     }
 
     @Test
-    @DisplayName("what is asked in onNext leaves together, once all answers were delivered")
-    void leavesTogetherAfterADelivery() {
-        Map<String, Long> cost = fixture.cost(() -> assertThat(meanwhile(
+    @DisplayName("commands from onNext form one batch, after all replies are delivered")
+    void formsOneBatchAfterADelivery() {
+        Map<String, Long> cost = fixture.cost(() -> assertThat(batched(
                         () -> Flux.range(0, 64).flatMap(i -> cycle("n" + i), 64).collectList()))
                 .hasSize(64)
                 .allMatch(freed -> freed));
 
-        // the first two acquires, and later their releases, leave alone
+        // the first two acquires, and later their releases, are sent alone
         assertThat(cost.get("evalsha")).isLessThanOrEqualTo(6);
     }
 
     @Test
-    @DisplayName("one lock may be meant more than once in a call: the operations see each other's effect, in order")
+    @DisplayName("commands on one lock in one batch see the effects of the earlier ones")
     void sameLockTwice() {
         Holder first = holder();
         Holder second = holder();
         Holder third = holder();
-        List<Object> results = meanwhile(() -> Flux.<Object>mergeSequential(List.of(
+        List<Object> results = batched(() -> Flux.<Object>mergeSequential(List.of(
                         backend.tryAcquire(command("a", first)),
                         backend.tryAcquire(command("a", second)),
                         backend.enqueue(command("a", third), CHECK),
@@ -126,10 +126,10 @@ class CommandBatcherTest {
     }
 
     @Test
-    @DisplayName("A2, D4: each attempt of a call is made on its own terms, said once for those that share them")
+    @DisplayName("A2, D4: each attempt in a batch has its own terms, although equal terms are sent once")
     void differentTerms() {
         long floor = 9_100_000_000_000_000_000L;
-        List<Long> tokens = meanwhile(() -> Flux.range(0, 64)
+        List<Long> tokens = batched(() -> Flux.range(0, 64)
                 .flatMapSequential(
                         i -> backend.tryAcquire(
                                 new AcquireCommand("n" + i, holder(), LEASE, i % 4 == 3 ? floor + i : floor, 1)),
@@ -143,13 +143,13 @@ class CommandBatcherTest {
     }
 
     @Test
-    @DisplayName("a command that fails, fails alone, with its own lock name")
+    @DisplayName("a failed command reports its own lock name, and does not affect the others")
     void failsAlone() {
         fixture.redis().lpush(fixture.lockKey("n13"), "foreign");
         fixture.redis().set(fixture.waitKey("n14"), "foreign");
         fixture.tryAcquire("n14", holder());
 
-        List<Object> results = meanwhile(() -> Flux.range(0, 64)
+        List<Object> results = batched(() -> Flux.range(0, 64)
                 .flatMapSequential(
                         i -> backend.enqueue(command("n" + i, holder()), CHECK)
                                 .cast(Object.class)
@@ -174,7 +174,7 @@ class CommandBatcherTest {
         fixture.tryAcquire("held", holder);
         fixture.redis().configSet("maxmemory", "1");
 
-        List<Object> results = meanwhile(() -> Flux.mergeSequential(
+        List<Object> results = batched(() -> Flux.mergeSequential(
                         backend.tryAcquire(command("a", holder()))
                                 .cast(Object.class)
                                 .onErrorResume(Mono::just),
@@ -197,7 +197,7 @@ class CommandBatcherTest {
     void unknownScript() {
         fixture.redis().scriptFlush();
 
-        Map<String, Long> cost = fixture.cost(() -> assertThat(meanwhile(() -> Flux.range(0, 64)
+        Map<String, Long> cost = fixture.cost(() -> assertThat(batched(() -> Flux.range(0, 64)
                         .flatMap(i -> backend.tryAcquire(command("n" + i, holder())), 64)
                         .collectList()))
                 .hasSize(64)
@@ -207,9 +207,9 @@ class CommandBatcherTest {
     }
 
     @Test
-    @DisplayName("A3: a command that is cancelled before it leaves is not sent, and the others are")
-    void cancelledBeforeItLeaves() {
-        List<AttemptResult> results = meanwhile(() -> {
+    @DisplayName("A3: a command that is cancelled while it waits is not sent, but the others are")
+    void cancelledBeforeItIsSent() {
+        List<AttemptResult> results = batched(() -> {
             IntStream.range(0, 20)
                     .mapToObj(i -> backend.tryAcquire(command("cancelled" + i, holder()))
                             .subscribe())
@@ -229,7 +229,7 @@ class CommandBatcherTest {
     @Test
     @DisplayName("a subscriber that throws does not keep the others from their answers")
     void throwingSubscriber() {
-        List<AttemptResult> results = meanwhile(() -> Flux.range(0, 64)
+        List<AttemptResult> results = batched(() -> Flux.range(0, 64)
                 .doOnNext(i -> backend.tryAcquire(command("thrown" + i, holder()))
                         .subscribe(
                                 result -> {
@@ -245,7 +245,7 @@ class CommandBatcherTest {
     }
 
     @Test
-    @DisplayName("A4: what is sent later from another thread overtakes nothing")
+    @DisplayName("A4: a later command from another thread overtakes no earlier command")
     void keepsTheOrder() {
         int rounds = 5_000;
         Flux.range(0, rounds)
@@ -262,12 +262,12 @@ class CommandBatcherTest {
                         64)
                 .blockLast(Duration.ofMinutes(2));
 
-        assertThat(fixture.held()).isSubsetOf("warm"); // whose lease may end meanwhile
+        assertThat(fixture.held()).isSubsetOf("warm"); // its lease may end meanwhile
     }
 
     @Test
-    @DisplayName("requests of other threads leave while a subscriber takes its time")
-    void slowSubscriberDelaysNobodyElsesRequests() throws InterruptedException {
+    @DisplayName("commands of other threads are sent while a subscriber blocks")
+    void slowSubscriberDelaysNoOtherThread() throws InterruptedException {
         CountDownLatch entered = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
         Disposable slow = backend.tryAcquire(command("slow", holder())).subscribe(result -> {
@@ -282,7 +282,7 @@ class CommandBatcherTest {
         Disposable other = backend.tryAcquire(command("other", holder())).subscribe();
         goOn.countDown();
 
-        RedisFixture.await("it left", () -> fixture.redis().exists(fixture.lockKey("other")) == 1);
+        RedisFixture.await("the command was sent", () -> fixture.redis().exists(fixture.lockKey("other")) == 1);
         slow.dispose();
         other.dispose();
     }
@@ -292,7 +292,7 @@ class CommandBatcherTest {
     void boundsACall() {
         IntStream.range(0, 5).forEach(round -> fullCall("n", round));
 
-        // the shortest of many, for the server's time goes on while other work has its processor
+        // takes the minimum, because the server's clock also runs while other processes have the CPU
         long perOperation = IntStream.range(5, 25)
                 .mapToLong(round -> {
                     long before = evalshaMicros();
@@ -307,7 +307,7 @@ class CommandBatcherTest {
     }
 
     private void fullCall(String name, int round) {
-        meanwhile(() -> Flux.range(0, 200)
+        batched(() -> Flux.range(0, 200)
                 .flatMap(i -> cycle(name + i + "-" + round), 200)
                 .collectList());
     }
@@ -323,8 +323,8 @@ class CommandBatcherTest {
         return backend.tryAcquire(command(name, holder)).flatMap(granted -> backend.release(name, holder));
     }
 
-    /** What is asked while replies are held back. */
-    private <T> T meanwhile(Supplier<Mono<T>> work) {
+    /** Starts the work while the proxy holds replies back, so that its commands form batches. */
+    private <T> T batched(Supplier<Mono<T>> work) {
         proxy.holdReplies();
         Mono<T> asked = work.get().cache();
         Disposable running = asked.subscribe(value -> {}, e -> {});

@@ -36,9 +36,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.publisher.Mono;
 
-/** The permissions that docs/stores/redis.md names are enough, and none of them is too much. The server's log of refusals tells. */
+/** The permissions in docs/stores/redis.md are sufficient, and each is needed. The server's ACL log shows refusals. */
 class RedisAclTest {
-    /** What a client can do without: Lettuce's greeting, the PING after a silence, and the question that the warning of eviction needs. */
+    /** Optional commands: Lettuce's handshake, the PING after a silence, and INFO for the eviction warning. */
     private static final Set<String> OPTIONAL = Set.of("hello", "client", "info", "ping");
 
     private static final LockRequest REQUEST =
@@ -67,7 +67,7 @@ class RedisAclTest {
         return documented("(?s).*ACL SETUSER locks ([^`]+)```.*");
     }
 
-    /** What the guide names at the place that the pattern's group matches. */
+    /** Returns the words of the page that the pattern's group matches. */
     static Stream<String> documented(String place) throws IOException {
         String guide = Files.readString(Path.of("..", "..", "..", "docs", "stores", "redis.md"));
         return Stream.of(guide.replaceFirst(place, "$1").strip().split("\\s+"));
@@ -124,7 +124,7 @@ class RedisAclTest {
         permit(redis, rules);
     }
 
-    /** Sets up the user anew, and empties the log of refusals. */
+    /** Recreates the user, and clears the ACL log. */
     static void permit(RedisCommands<String, String> redis, List<String> rules) {
         CommandArgs<String, String> user =
                 new CommandArgs<>(StringCodec.UTF8).add("SETUSER").add("locks").add("reset");
@@ -133,7 +133,7 @@ class RedisAclTest {
         redis.aclLogReset();
     }
 
-    /** Uses all that there is, or ends when the server has refused something that matters. */
+    /** Uses every feature, or stops when the server refuses a required command. */
     private static void useLocks() {
         LockClient holder = client();
         LockClient waiter = client();
@@ -153,7 +153,7 @@ class RedisAclTest {
         Mono.when(holder.close(), waiter.close(), quitter.close()).block(PATIENCE);
     }
 
-    /** Whether somebody stands in the queue, listens, and has shown by a heartbeat that it lives. */
+    /** Returns whether a waiter is queued, and its client has subscribed and sent a heartbeat. */
     private static boolean isWaiting() {
         return redis.exists(QUEUE) == 1
                 && !redis.pubsubChannels().isEmpty()
@@ -164,7 +164,7 @@ class RedisAclTest {
         return LockClient.create(
                 RedisLockBackend.create("redis://locks:secret@" + server.host() + ":" + server.port()),
                 LockClientOptions.defaults()
-                        .backOff(Duration.ofMillis(20), Duration.ofMillis(100)) // and so with heartbeats
+                        .backOff(Duration.ofMillis(20), Duration.ofMillis(100)) // also speeds up the heartbeats
                         .disposeTimeout(Duration.ofMillis(100)));
     }
 

@@ -28,9 +28,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/**
- * G1: from the first call on, no thread that must not block is blocked: the caller's, or Lettuce's.
- */
+/** G1: no call blocks the caller's thread or Lettuce's, not even the first call. */
 class RedisBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: nothing blocks with a URI")

@@ -32,7 +32,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** The permissions that docs/stores/redis.md names for a Cluster are enough, also while it moves slots, and all are needed. */
+/** The Cluster permissions in docs/stores/redis.md are sufficient, also while slots move, and each is needed. */
 class RedisClusterAclTest {
     private static final LockRequest REQUEST =
             LockRequest.of("a").renewalInterval(Duration.ofMillis(50)).waitTime(PATIENCE);

@@ -40,7 +40,7 @@ class RedisClusterDeathTest {
 
     @Test
     @DisplayName(
-            "B6, B7: a dead master ends its own locks, in documented errors and in time, and makes no other renewal late")
+            "B6, B7: a dead master's leases end in time with documented errors, and other renewals are not delayed")
     void withoutReplica() {
         try (RedisCluster cluster = RedisCluster.start();
                 Locks locks = new Locks(cluster)) {
@@ -78,7 +78,7 @@ class RedisClusterDeathTest {
     }
 
     @Test
-    @DisplayName("A7, B6, D1: where a replica takes over, the leases of a dead master go on, and tokens rise")
+    @DisplayName("A7, B6, D1: if a replica takes over, a dead master's leases continue, and tokens rise")
     void withReplica() {
         try (RedisCluster cluster = RedisCluster.startWithReplicas();
                 Locks locks = new Locks(cluster)) {
@@ -94,7 +94,7 @@ class RedisClusterDeathTest {
     }
 
     @Test
-    @DisplayName("F6: a client whose node for signals dies listens at another one, and its waiters go on")
+    @DisplayName("F6: a client subscribes at another node when its pub/sub node dies, and its waiters continue")
     void listenedNodeDies() {
         try (RedisCluster cluster = RedisCluster.start();
                 Locks holder = new Locks(cluster);
@@ -123,7 +123,7 @@ class RedisClusterDeathTest {
         }
     }
 
-    /** The living nodes at which someone listens. */
+    /** Returns the live nodes that have a subscriber. */
     private static List<Integer> listeners(RedisClient admin, RedisCluster cluster) {
         return IntStream.range(0, 3)
                 .filter(node -> listens(admin, RedisURI.create(cluster.uri(node))))
@@ -139,7 +139,7 @@ class RedisClusterDeathTest {
         }
     }
 
-    /** A replica gets all writes in one order: when it has this one, it has those before it. */
+    /** A replica applies writes in order, so this write proves that it has all earlier ones. */
     private static void replicated(RedisCluster cluster) {
         RedisClient client = RedisClient.create(cluster.uri(0));
         RedisCommands<String, String> master = client.connect().sync();
@@ -152,7 +152,7 @@ class RedisClusterDeathTest {
         return LockRequest.of(name).renewalInterval(Duration.ofMillis(200));
     }
 
-    /** Of a Cluster whose slots have not moved. */
+    /** Assumes that no slot has moved. */
     private static List<String> namesOn(int node) {
         return IntStream.iterate(0, i -> i + 1)
                 .mapToObj(i -> "n" + i)
@@ -161,7 +161,7 @@ class RedisClusterDeathTest {
                 .toList();
     }
 
-    /** A client that looks often where the slots are. */
+    /** Creates a client that refreshes the topology often. */
     private static final class Locks implements AutoCloseable {
         private final RedisClusterClient redis;
         private final LockClient client;

@@ -93,7 +93,7 @@ class RedisClusterLocksTest {
                 "{}{}",
                 "}:lock"
             })
-    @DisplayName("A8: the keys of one lock share a slot, whatever its name")
+    @DisplayName("A8: the keys of one lock share a slot, for any name")
     void keysShareASlot(String name) {
         Holder owner = holder();
         Holder waiter = holder();
@@ -138,8 +138,7 @@ class RedisClusterLocksTest {
     }
 
     @Test
-    @DisplayName(
-            "a release hands the lock to one waiter, on whatever node its client listens, and takes it to have heard")
+    @DisplayName("a release hands the lock to one waiter, even if its client subscribes at another node")
     void callsOverTheBus() {
         for (int i = 0; i < 6; i++) {
             String name = "called-" + i;
@@ -164,9 +163,7 @@ class RedisClusterLocksTest {
         }
     }
 
-    /**
-     * What waiters of earlier tests are told may come only now. So may the end of the subscription before, which begins this one anew.
-     */
+    /** Skips late signals of earlier tests. The end of an earlier subscription can also cause another recheck. */
     private static Flux<WaitSignal> signalsTo(Holder... waiters) {
         List<Holder> mine = List.of(waiters);
         return backend.signals()
@@ -176,7 +173,7 @@ class RedisClusterLocksTest {
     }
 
     @Test
-    @DisplayName("F9: a hand-off by a node that the waiter has not asked carries no time, as their clocks differ")
+    @DisplayName("F9: a hand-off by another node than the waiter's carries no time, because their clocks differ")
     void handOffAfterAMove() {
         String name = "moved";
         Holder owner = holder();

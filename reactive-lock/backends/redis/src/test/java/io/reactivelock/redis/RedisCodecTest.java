@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.test.StepVerifier;
 
-/** Connections of the user's own, with a codec of the user's own. */
+/** The user's connections, with custom codecs. */
 class RedisCodecTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
@@ -62,7 +62,7 @@ class RedisCodecTest {
 
     @ParameterizedTest
     @MethodSource("foreign")
-    @DisplayName("F1: a connection for pub/sub that would hear of no hand-off is refused at once, with the reason")
+    @DisplayName("F1: a pub/sub codec that would lose hand-offs is rejected at once, with the reason")
     void refused(RedisCodec<String, String> codec) {
         try (StatefulRedisConnection<String, String> connection = fixture.client.connect(StringCodec.UTF8);
                 StatefulRedisPubSubConnection<String, String> pubSub = fixture.client.connectPubSub(codec)) {
@@ -112,7 +112,7 @@ class RedisCodecTest {
         }
     }
 
-    /** As users have it who share a server. */
+    /** A typical codec of users that share a server. */
     private static final class PrefixingCodec implements RedisCodec<String, String> {
         private static final String PREFIX = "tenant:";
 

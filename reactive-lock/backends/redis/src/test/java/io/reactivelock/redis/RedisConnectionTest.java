@@ -38,7 +38,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** Who opens connections, when, and who closes them. */
+/** How the backend opens and closes connections. */
 class RedisConnectionTest {
     private RedisServer server;
     private TcpProxy proxy;
@@ -66,8 +66,7 @@ class RedisConnectionTest {
 
     @ParameterizedTest
     @MethodSource("backends")
-    @DisplayName(
-            "connections are opened when they are first needed, one for calls and one for renewals, and closed with the backend")
+    @DisplayName("connections for commands and renewals open on first use, and close with the backend")
     void opensLazily(Function<RedisConnectionTest, RedisLockBackend> factory) {
         RedisLockBackend backend = factory.apply(this);
         assertThat(proxy.accepted()).isZero();
@@ -89,7 +88,7 @@ class RedisConnectionTest {
 
     @ParameterizedTest
     @MethodSource("backends")
-    @DisplayName("all connections can be opened ahead, and are then used")
+    @DisplayName("connect opens all connections in advance, and later calls use them")
     void opensAhead(Function<RedisConnectionTest, RedisLockBackend> factory) {
         RedisLockBackend backend = factory.apply(this);
 
@@ -127,7 +126,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    @DisplayName("a caller that cancels while the connection is opened leaves it to the others")
+    @DisplayName("a cancelled caller does not cancel the connection attempt for other callers")
     void cancelLeavesTheAttempt() {
         RedisLockBackend backend = RedisLockBackend.create(RedisURI.create(proxy.host(), proxy.port()));
         proxy.holdReplies();
@@ -150,7 +149,7 @@ class RedisConnectionTest {
 
     @Test
     @DisplayName("a connection that is still being opened is closed with the backend")
-    void closesWhatIsBeingOpened() {
+    void closesAnOpeningConnection() {
         RedisLockBackend backend = RedisLockBackend.create(client);
         proxy.holdReplies();
         Disposable attempt =
@@ -168,7 +167,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    @DisplayName("C7: a client that was created for a URI ends with the backend, and its threads with it")
+    @DisplayName("C7: a client that was created for a URI is shut down with the backend, including its threads")
     void endsItsOwnClient() {
         Set<Thread> others = lettuceThreads();
         RedisLockBackend backend = RedisLockBackend.create(server.uri());
@@ -254,7 +253,7 @@ class RedisConnectionTest {
                 get(backend.tryAcquire(command("n" + i, holder)));
                 get(backend.renew(List.of(renewal("n" + i, holder))).collectList());
             }
-            // A8: beside that, the connections for commands and for renewals are asked whether they reach a master
+            // A8: the connections for commands and renewals also ask for the server's role
             assertThat(connection.sync().info("commandstats")).contains("cmdstat_info:calls=3,");
         }
         backend.close().block(PATIENCE);

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
-/** What the operations cost, counted by a server that nobody else uses. */
+/** Counts the commands of each operation, on a dedicated server. */
 class RedisCostTest {
-    /** Longer than a test takes, so that no waiter is held to be dead. */
+    /** Longer than a test takes, so that no waiter counts as dead. */
     private static final Duration SILENCE = Duration.ofMinutes(1);
 
     private RedisServer server;
@@ -87,7 +87,7 @@ class RedisCostTest {
     }
 
     @Test
-    @DisplayName("F1: a heartbeat is one script call, whatever the number of waiters")
+    @DisplayName("F1: a heartbeat is one script call, for any number of waiters")
     void heartbeat() {
         fixture.enqueue("a", holder());
         Flux.range(0, 1_000)
@@ -117,8 +117,7 @@ class RedisCostTest {
     }
 
     @Test
-    @DisplayName(
-            "D5: a lock that is held takes at most 220 bytes of Redis, and its last token afterwards 160 (Redis 6.2: 120)")
+    @DisplayName("D5: a held lock takes at most 220 bytes in Redis, and a released lock 160 (Redis 6.2: 120)")
     void memory() {
 
         String name = "order:".repeat(7);
@@ -131,7 +130,7 @@ class RedisCostTest {
                 .isLessThanOrEqualTo(server.description().contains(" 6.2") ? 120 : 160);
     }
 
-    /** Under the default prefix, whatever that of this test is. */
+    /** Measures the key under the default prefix instead of this test's. */
     private long memory(String key) {
         String stored = fixture.keys(fixture.prefix + ":{order:*").get(0);
         fixture.redis().rename(stored, key);

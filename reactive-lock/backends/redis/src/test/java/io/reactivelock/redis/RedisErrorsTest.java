@@ -45,7 +45,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 import reactor.util.retry.Retry;
 
-/** A4, A7: what a failure leaves open. */
+/** A4, A7: how failures are classified. */
 class RedisErrorsTest {
     @ParameterizedTest
     @CsvSource(
@@ -121,8 +121,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    @DisplayName(
-            "G8, C7: once its user has shut the client down every call fails for good, and the locks can still be closed")
+    @DisplayName("G8, C7: after the user has shut the client down, every call fails permanently, and close still works")
     void clientThatWasShutDown() {
         try (RedisServer server = RedisServer.start()) {
             RedisClient client = RedisClient.create(server.uri());
@@ -142,7 +141,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    @DisplayName("G7: what cannot be sent is told at once, and not kept for a connection that may come back")
+    @DisplayName("G7: a command that cannot be sent fails at once, and is not buffered for a reconnect")
     void nothingIsKeptForAServerThatIsGone() {
         try (RedisServer server = RedisServer.start();
                 TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
@@ -150,7 +149,7 @@ class RedisErrorsTest {
             get(backend.tryAcquire(command("a", holder())));
             proxy.refuse();
             proxy.cut(Cut.RESET);
-            // a call that is on its way as the connection breaks is not known to have failed
+            // a call that is in flight when the connection breaks has an unknown outcome
             StepVerifier.create(backend.tryAcquire(command("b", holder()))
                             .timeout(Duration.ofMillis(100))
                             .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(5))
@@ -205,7 +204,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    @DisplayName("A8: nor does a replica that takes writes, also where a reconnect leads to it, until it is the master")
+    @DisplayName("A8: a writable replica grants nothing until it is promoted, also after a reconnect")
     void writableReplica() {
         try (RedisServer server = RedisServer.start("replica-read-only no");
                 TcpProxy proxy = TcpProxy.to(server.host(), server.port());
@@ -243,7 +242,7 @@ class RedisErrorsTest {
         }
     }
 
-    /** What it fails with; any answer fails the test. */
+    /** Returns the call's failure. A result fails the test. */
     private static Mono<Throwable> failing(Mono<?> call) {
         return call.then(Mono.<Throwable>error(new AssertionError("an answer")))
                 .onErrorResume(LockBackendException.class, Mono::just);
@@ -253,7 +252,8 @@ class RedisErrorsTest {
     void tooFewReplicas() {
         try (RedisServer server = RedisServer.start("min-replicas-to-write 1");
                 RedisFixture fixture = new RedisFixture(server)) {
-            if (server.description().contains(" 6.2")) { // applies the setting to no script, as the manual says
+            if (server.description()
+                    .contains(" 6.2")) { // Redis 6.2 ignores the setting in scripts, as docs/stores/redis.md says
                 assertThat(fixture.tryAcquire("a", holder())).isInstanceOf(Granted.class);
             } else {
                 assertFails(fixture, TRANSIENT, "NOREPLICAS");
@@ -278,22 +278,22 @@ class RedisErrorsTest {
     }
 
     @Test
-    @DisplayName("A7: a server that will refuse the scripts for ever is told from one that may take them later")
-    void scriptsThatMayNotAskForTheTime() {
+    @DisplayName("A7: a server that will always refuse the scripts causes a permanent error")
+    void scriptsWithoutTime() {
         try (RedisServer server = RedisServer.start("lua-replicate-commands no");
                 RedisFixture fixture = new RedisFixture(server)) {
             if (server.description().contains(" 6.")) {
                 assertFails(fixture, PERMANENT, "lua-replicate-commands");
                 assertThat(fixture.redis().exists(fixture.lockKey("a"))).isZero();
             } else {
-                // newer ones know the setting, and no longer go by it
+                // newer servers accept the setting, but ignore it
                 assertThat(fixture.tryAcquire("a", holder())).isInstanceOf(Granted.class);
             }
         }
     }
 
     @Test
-    @DisplayName("A7, G8: an operation that the server refuses halfway through a call leaves the others their answers")
+    @DisplayName("A7, G8: a refused command does not affect the other commands of its batch")
     void failsAlone() {
         try (RedisServer server = RedisServer.start("user locks on >secret ~* &* +@all -set");
                 RedisFixture fixture = new RedisFixture(server)) {
@@ -303,7 +303,7 @@ class RedisErrorsTest {
             Holder owner = holder();
             fixture.tryAcquire("held", owner);
 
-            // what is asked for as an answer is delivered leaves in one call
+            // commands that are submitted during a delivery form one batch
             StepVerifier.create(limited.tryAcquire(command("first", holder()))
                             .flatMap(granted -> Mono.zip(
                                     limited.tryAcquire(command("a", holder())),
@@ -367,7 +367,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    @DisplayName("a server that is down is a transient failure, and one that comes back is found")
+    @DisplayName("a server that is down causes a transient failure, and is found again after its restart")
     void serverDown() {
         RedisServer server = RedisServer.start();
         RedisLockBackend backend = RedisLockBackend.create(server.uri());
@@ -418,7 +418,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    @DisplayName("a closed backend says so, and says that nothing was done")
+    @DisplayName("a closed backend fails with a permanent error that names the reason")
     void closed() {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
@@ -440,7 +440,7 @@ class RedisErrorsTest {
 
     private static void assertFails(RedisLockBackend backend, Kind kind, String message) {
         LockBackendException failure = get(backend.tryAcquire(command("a", holder()))
-                // a connection that breaks as it is opened may be tried again; that is not what is asked here
+                // retries a connection that breaks while it opens, which is not the subject of this test
                 .retryWhen(Retry.max(kind == TRANSIENT ? 0 : 3)
                         .filter(e -> ((LockBackendException) e).kind() == TRANSIENT)
                         .onRetryExhaustedThrow((spec, signal) -> signal.failure()))

@@ -95,7 +95,7 @@ class RedisFailoverTest {
 
     @Test
     @DisplayName(
-            "B7, D3: a lock that a failover lost is granted twice, with a higher token, until the first holder hears of it")
+            "B7, D3: a lock that a failover lost is granted again with a higher token, before the first holder notices")
     void lostWrite() {
         get(holders.acquire(REQUEST).flatMap(Lease::release));
         replicated();
@@ -115,7 +115,7 @@ class RedisFailoverTest {
         assertThat(get(next.release())).isTrue();
     }
 
-    /** Replicas get all writes in one order: when they have this one, they have those before it. */
+    /** Replicas apply writes in order, so this write proves that they have all earlier ones. */
     private void replicated() {
         assertThat(this.<Long>master(m -> {
                     m.set("last", "1");

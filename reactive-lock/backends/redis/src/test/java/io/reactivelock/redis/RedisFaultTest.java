@@ -47,13 +47,13 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** What the network does to commands, seen by a backend behind a proxy; the fixture's own connection is direct. */
+/** Network faults between the backend and Redis. The fixture's own connection bypasses the proxy. */
 @Tag("long")
 class RedisFaultTest implements NetworkFaultContract {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 
-    /** Above every clock, so that tokens count grants exactly. */
+    /** Higher than any server time, so that tokens count grants exactly. */
     private static final long TOKEN = 9_000_000_000_000_000_000L;
 
     private static final Timer TIMER = new HashedWheelTimer(1, TimeUnit.MILLISECONDS);
@@ -117,7 +117,7 @@ class RedisFaultTest implements NetworkFaultContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("A2: acquires that are on their way together and cut are one grant and one token each")
+    @DisplayName("A2: pipelined acquires that are cut off get one grant and one token each")
     void pipelineCut(Cut cut) {
         List<String> names = List.of("a", "b", "c");
         long before = proxy.replyBytes();
@@ -167,7 +167,7 @@ class RedisFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they were given back")
+    @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock after their compensation")
     void cancelledAnywhere() {
         int attempts = 5_000;
         Flux.range(0, attempts)
@@ -189,8 +189,7 @@ class RedisFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName(
-            "A3: attempts that the server holds back and that are cancelled leave no lock once they were given back")
+    @DisplayName("A3: attempts that are cancelled while the server is paused leave no lock after their compensation")
     void cancelledWhilePaused() {
         fixture.redis().clientPause(200);
         Flux.range(0, 500)
@@ -209,7 +208,7 @@ class RedisFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName("A1: a grant whose reply is lost is gone with its lease time")
+    @DisplayName("A1: a grant with a lost reply expires after its lease time")
     void lostGrantExpires() {
         proxy.swallowReplies();
         long requests = proxy.requestBytes();
@@ -224,14 +223,14 @@ class RedisFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName("B6: the results of the call that was answered come before the errors of those that failed")
+    @DisplayName("B6: the results of a successful renewal call arrive before the errors of failed calls")
     void renewalsFailApart() {
         List<Renewal> threeCalls = get(Flux.range(0, 600)
                 .map(i -> renewal("n" + i, holder()))
                 .flatMap(renewal -> backend.tryAcquire(command(renewal.name(), renewal.holder()))
                         .thenReturn(renewal))
                 .collectList());
-        // the first call and the last one each have a lease time that the server refuses
+        // the server rejects a lease time in the first call and in the last call
         for (int refused : new int[] {0, 599}) {
             Renewal sound = threeCalls.get(refused);
             threeCalls.set(refused, new Renewal(sound.name(), sound.holder(), Duration.ofMillis(Long.MAX_VALUE)));

@@ -29,12 +29,12 @@ import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** A backend with a key prefix of its own, and a connection to look at what it stores. */
+/** A backend with its own key prefix, and a connection to inspect its keys. */
 final class RedisFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofSeconds(1);
     static final Duration LEASE = Duration.ofSeconds(30);
-    /** Longer than by default, so that a grant is still there when a busy machine looks at it. */
+    /** Longer than the default, so that a hand-off does not expire on a busy machine. */
     static final Duration CLAIM = Duration.ofSeconds(10);
 
     static final Duration RETENTION = Duration.ofHours(1);
@@ -61,7 +61,7 @@ final class RedisFixture implements AutoCloseable {
         return plainBackend().claimTime(CLAIM);
     }
 
-    /** As it comes, but for the names of its keys. */
+    /** Creates a backend with default options, except for the key prefix. */
     RedisLockBackend plainBackend() {
         return RedisLockBackend.create(client).keyPrefix(prefix);
     }
@@ -74,7 +74,7 @@ final class RedisFixture implements AutoCloseable {
         return keys(redis(), pattern);
     }
 
-    /** All that match, by a command that every Lettuce has under the same signature. */
+    /** Returns the matching keys. Uses SCAN, which has the same signature in every supported Lettuce. */
     static List<String> keys(RedisCommands<String, String> redis, String pattern) {
         return ScanIterator.scan(redis, ScanArgs.Builder.matches(pattern).limit(1_000)).stream()
                 .distinct()
@@ -93,12 +93,12 @@ final class RedisFixture implements AutoCloseable {
         return lockKey(name) + ":waiters";
     }
 
-    /** What Redis has of a lock; it has something for an hour after the last lease. */
+    /** Returns a lock's stored value, which exists until an hour after its last lease. */
     StoredLock stored(String name) {
         return StoredLock.parse(bytes.sync().get(lockKey(name).getBytes(UTF_8)));
     }
 
-    /** The time that is left of the lease in ms; 0 or less when it is over, or was released. */
+    /** Returns the remaining lease time in ms; 0 or less if the lease has expired or was released. */
     long leaseLeft(String name) {
         return stored(name).holder() == null ? 0 : redis().pttl(lockKey(name)) - RETENTION.toMillis();
     }
@@ -107,22 +107,22 @@ final class RedisFixture implements AutoCloseable {
         return redis().exists(lockKey(name)) == 1 && leaseLeft(name) > 0;
     }
 
-    /** A lock that was released, with that last token. */
+    /** Stores a released lock with the given last token. */
     void setFree(String name, long token) {
         redis().set(lockKey(name), token + "-...", SetArgs.Builder.px(RETENTION.toMillis()));
     }
 
-    /** Ends the lease, as time does. */
+    /** Makes the lease expire. */
     void expire(String name) {
         redis().pexpire(lockKey(name), RETENTION.toMillis());
     }
 
     Duration serverTime() {
         List<String> time = redis().time();
-        return Operation.micros(Long.parseLong(time.get(0)) * 1_000_000 + Long.parseLong(time.get(1)));
+        return ScriptFormat.ofMicros(Long.parseLong(time.get(0)) * 1_000_000 + Long.parseLong(time.get(1)));
     }
 
-    /** As if nothing had been heard of this client for a minute, neither a heartbeat nor who waits there for the lock. */
+    /** Backdates a client's last heartbeat and the last attempts of its waiters by one minute. */
     void fallSilent(RedisLockBackend other, String name) {
         long last = serverTime().minusMinutes(1).toNanos() / 1_000;
         redis().set(other.channel(), Long.toString(last));
@@ -182,16 +182,16 @@ final class RedisFixture implements AutoCloseable {
         return value;
     }
 
-    /** Waits until the server says so. */
-    static void await(String what, BooleanSupplier condition) {
+    /** Waits until the condition holds. */
+    static void await(String description, BooleanSupplier condition) {
         Mono.fromSupplier(condition::getAsBoolean)
                 .filter(met -> met)
                 .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + what)))
+                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + description)))
                 .block();
     }
 
-    /** How often the server ran each command meanwhile, also inside scripts. */
+    /** Counts the commands that the server runs during the work, also inside scripts. */
     Map<String, Long> cost(Runnable work) {
         Map<String, Long> before = calls();
         work.run();
@@ -221,14 +221,14 @@ final class RedisFixture implements AutoCloseable {
     }
 
     /**
-     * Shuts down a client whose connections were cut and may be on their way back. Without a quiet period, Netty leaves a channel
-     * open that registers while its event loop ends, and with it the socket and the buffer.
+     * Shuts down a client that may be reconnecting. Without a quiet period, Netty leaks the socket and the buffer of a
+     * channel that registers while its event loop ends.
      */
     static void shutdownAfterCuts(AbstractRedisClient client) {
         client.shutdown(Duration.ofMillis(1), Duration.ofSeconds(2));
     }
 
-    /** Stops a server of its own as a machine does that swaps or is suspended. */
+    /** Freezes a dedicated server, like a machine that swaps or is suspended. */
     static void pause(RedisServer server) {
         signal("-STOP", server);
     }

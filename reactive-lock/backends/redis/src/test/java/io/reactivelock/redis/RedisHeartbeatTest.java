@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.test.StepVerifier;
 
-/** Waiters that are silent: what the heartbeat of any client does for them. */
+/** Any client's heartbeat passes locks on to waiters that send no attempts. */
 class RedisHeartbeatTest {
     private static final Duration SHORT = Duration.ofMillis(10);
     private static final Duration SILENCE = Duration.ofMinutes(1);
@@ -44,8 +44,7 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName(
-            "F1: a client hears its heartbeat; one that the server does not know any more has its waiters ask again")
+    @DisplayName("F1: a client receives its heartbeat, or a recheck if the server has forgotten it")
     void isHeard() {
         StepVerifier.create(fixture.backend.signals())
                 .expectNext(new WaitSignal.Recheck())
@@ -61,8 +60,8 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName("F1: a winner that died costs the claim time, whoever is silent, and so does the next one that died")
-    void handsOnWhatNobodyClaimed() {
+    @DisplayName("F1: each dead waiter that gets the lock delays the others by one claim time")
+    void handsOnAnUnclaimedLock() {
         RedisLockBackend hasty = fixture.backend.claimTime(SHORT);
         Holder owner = holder();
         Holder last = holder();
@@ -79,8 +78,8 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName("F2: whoever is silent gets a lock whose lease was renewed for a shorter time, and then ended")
-    void handsOnWhatEndedEarlier() {
+    @DisplayName("F2: a silent waiter gets the lock when a shortened lease ends")
+    void handsOnAfterAShortenedLease() {
         Holder owner = holder();
         Holder waiter = holder();
         fixture.enqueue("a", owner);
@@ -95,15 +94,15 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName("B3: a heartbeat takes no lock that was renewed, and looks again when that lease ends")
-    void leavesWhatWasRenewed() {
+    @DisplayName("B3: a heartbeat leaves a renewed lease alone, and checks it again at its end")
+    void keepsARenewedLease() {
         Holder owner = holder();
         Holder winner = holder();
         fixture.enqueue("a", owner);
         get(fixture.backend.claimTime(Duration.ofMillis(200)).enqueue(command("a", winner), SILENCE));
         fixture.enqueue("a", holder());
         fixture.release("a", owner);
-        assertThat(fixture.enqueue("a", winner)).isNotNull(); // it confirms by an attempt
+        assertThat(fixture.enqueue("a", winner)).isNotNull(); // the waiter confirms with an attempt
         Duration claimed = dueAt("a");
 
         await("the heartbeat has looked", () -> {
@@ -116,7 +115,7 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName("one heartbeat hands on as many locks as have ended, by the hundred")
+    @DisplayName("one heartbeat hands on all expired locks, a hundred per call")
     void handsOnMany() {
         List<String> names = IntStream.range(0, 250).mapToObj(i -> "n" + i).toList();
         Holder waiter = holder();
@@ -136,8 +135,8 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName("F1: whoever waits at a client that has fallen silent is passed over in the same step")
-    void passesOverTheSilent() {
+    @DisplayName("F1: a release skips the waiters of a silent client in the same step")
+    void skipsSilentClients() {
         Holder owner = holder();
         Holder alive = holder();
         fixture.enqueue("a", owner);
@@ -152,8 +151,8 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName("F1: one call passes over a bounded number of waiters, and the next heartbeats over the others")
-    void passesOverMany() {
+    @DisplayName("F1: one call skips a limited number of dead waiters, and later heartbeats skip the rest")
+    void skipsManyDeadWaiters() {
         Holder owner = holder();
         Holder alive = holder();
         fixture.enqueue("a", owner);
@@ -171,7 +170,7 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName("a waiter keeps its turn, however long it was silent, while the heartbeat of its client goes on")
+    @DisplayName("a silent waiter keeps its place while its client sends heartbeats")
     void keepsItsTurnWhileItLives() {
         Holder owner = holder();
         fixture.enqueue("a", owner);
@@ -189,9 +188,9 @@ class RedisHeartbeatTest {
     }
 
     @Test
-    @DisplayName("G7: what is watched ends when nobody waits any more")
+    @DisplayName("G7: a lock without waiters leaves the watched set")
     void leavesNothing() {
-        handsOnWhatNobodyClaimed();
+        handsOnAnUnclaimedLock();
         assertThat(fixture.redis().pttl(watched())).isNotEqualTo(-1);
         assertThat(fixture.redis().pttl(fixture.backend.channel())).isNotEqualTo(-1);
     }
@@ -219,9 +218,9 @@ class RedisHeartbeatTest {
         return fixture.prefix + ":watched";
     }
 
-    /** When the next heartbeat looks at the lock, on the server's clock. */
+    /** Returns the server time at which a heartbeat checks the lock. */
     private Duration dueAt(String name) {
         Double score = fixture.redis().zscore(watched(), fixture.lockKey(name));
-        return score == null ? Duration.ZERO : Operation.micros(score.longValue());
+        return score == null ? Duration.ZERO : ScriptFormat.ofMicros(score.longValue());
     }
 }

@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
-/** The whole client on Redis, where the server or the network does not play along. */
+/** The whole client on Redis, with faults of the server and the network. */
 class RedisLockClientTest {
     private static final LockRequest REQUEST = LockRequest.of("a");
 
@@ -54,7 +54,7 @@ class RedisLockClientTest {
     }
 
     @Test
-    @DisplayName("D1: clients in turn see every increment of a counter that nothing else protects, with rising tokens")
+    @DisplayName("D1: clients that take turns lose no increment of an unprotected counter, and tokens rise")
     void excludes() {
         List<LockClient> clients = Stream.generate(() -> LockClient.create(fixture.otherBackend()))
                 .limit(3)
@@ -82,7 +82,7 @@ class RedisLockClientTest {
     }
 
     @Test
-    @DisplayName("F1: where no signal arrives, a waiter finds the free lock by itself")
+    @DisplayName("F1: a waiter finds the free lock by itself if no signal arrives")
     void signalsLost() {
         try (TcpProxy proxy = TcpProxy.to(server.host(), server.port());
                 StatefulRedisConnection<String, String> connection = fixture.client.connect();
@@ -107,7 +107,7 @@ class RedisLockClientTest {
     }
 
     @Test
-    @DisplayName("F2: the lock of a holder that died goes to a waiter when the lease time is over")
+    @DisplayName("F2: a waiter gets a dead holder's lock when the lease expires")
     void holderDied() {
         get(fixture.backend.tryAcquire(new AcquireCommand("a", holder(), Duration.ofMillis(300), 0, 1)));
 
@@ -151,9 +151,9 @@ class RedisLockClientTest {
     }
 
     @Test
-    @DisplayName("G2: leases that nobody takes are given back, whenever their acquire is cancelled")
+    @DisplayName("G2: an undelivered lease is released, whenever its acquire is cancelled")
     void cancelledAcquires() {
-        // connects: else all are cancelled before the server has heard of one
+        // connects first, or all acquires would be cancelled before the server sees one
         get(locks.acquire(REQUEST).flatMap(Lease::release));
         Long taken = Flux.range(0, 3_000)
                 .flatMap(
@@ -165,7 +165,7 @@ class RedisLockClientTest {
                 .block(Duration.ofMinutes(2));
 
         assertThat(taken).isLessThan(3_000);
-        // each stands behind those that were cancelled
+        // each of these queues behind the cancelled acquires
         Flux.range(0, 200)
                 .flatMap(i -> locks.acquire(LockRequest.of("n" + i)).flatMap(Lease::release), 200)
                 .blockLast(PATIENCE);

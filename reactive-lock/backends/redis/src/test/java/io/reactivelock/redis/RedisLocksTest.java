@@ -66,16 +66,16 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("A10: a lease time below the server's unit is rounded up, not down to nothing")
+    @DisplayName("A10: a lease time below one millisecond is rounded up, not down to zero")
     void roundsTheLeaseTimeUp() {
         AcquireCommand command = new AcquireCommand("a", holder(), Duration.ofNanos(1), 0, 1);
 
-        assertThat(Operation.millis(command.leaseTime())).isEqualTo(1);
+        assertThat(ScriptFormat.millis(command.leaseTime())).isEqualTo(1);
         assertThat(get(fixture.backend.tryAcquire(command))).isInstanceOf(Granted.class);
     }
 
     @Test
-    @DisplayName("A2, D8: a repeated attempt of the holder starts the lease time anew and keeps the token")
+    @DisplayName("A2, D8: a repeated attempt of the holder restarts the lease time and keeps the token")
     void repeatedAttemptKeepsTheToken() {
         Holder holder = holder();
         long token =
@@ -89,7 +89,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("C1, C2: only the holder frees the lock, and a holder that lost it is told")
+    @DisplayName("C1, C2: only the holder frees the lock, and a former holder's release returns false")
     void releasesOnlyItsOwn() {
         Holder loser = holder();
         fixture.tryAcquire("a", loser);
@@ -105,7 +105,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("C3: a repeated release answers as the first did, also when a successor has the lock")
+    @DisplayName("C3: a repeated release returns the same result, also when a successor has the lock")
     void releaseIsRepeatable() {
         Holder first = holder();
         fixture.tryAcquire("a", first);
@@ -133,7 +133,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("D1: every grant has a higher token than the one before")
+    @DisplayName("D1: every grant has a higher token than the previous grant")
     void tokensRise() {
         long last = 0;
         for (int i = 0; i < 200; i++) {
@@ -146,8 +146,8 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("D2: the token stands in the lock itself, from the same step as the grant")
-    void tokenIsOfTheGrant() {
+    @DisplayName("D2: the token is stored in the lock's value, in the same step as the grant")
+    void tokenIsStoredWithTheGrant() {
         Holder holder = holder();
         long token = token(fixture.tryAcquire("a", holder));
 
@@ -155,7 +155,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("D3, D5: tokens go on rising after all data was lost, at once and mid-hold")
+    @DisplayName("D3, D5: tokens keep rising right after all data was lost, also while the lock was held")
     void tokensRiseAfterDataLoss() {
         Holder first = holder();
         long before = token(fixture.tryAcquire("a", first));
@@ -169,7 +169,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("D1, D5: the last token outlives a lease that nobody released, and so the next one is above it")
+    @DisplayName("D1, D5: the last token outlives an expired lease, so the next token is higher")
     void tokenOutlivesTheLease() {
         fixture.setFree("a", Long.MAX_VALUE - 10);
         long token = token(fixture.tryAcquire("a", holder()));
@@ -202,7 +202,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("D4: a token is above the floor that it was asked for")
+    @DisplayName("D4: a token exceeds the requested floor")
     void tokenIsAboveTheFloor() {
         long floor = 9_007_199_254_740_993L;
         AcquireCommand command = new AcquireCommand("a", holder(), LEASE, floor, 1);
@@ -230,7 +230,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("D6: the last token is an error, not a small number, and leaves the lock free")
+    @DisplayName("D6: a token overflow is an error, and leaves the lock free")
     void overflowIsAnError() {
         fixture.setFree("a", Long.MAX_VALUE);
         assertPermanent("a", "used up");
@@ -243,7 +243,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("A9: a value that is not ours is an error, and is not overwritten")
+    @DisplayName("A9: a foreign value is an error, and is not overwritten")
     void foreignLockValue() {
         fixture.redis().set(fixture.lockKey("a"), "mine", SetArgs.Builder.px(60_000));
 
@@ -277,7 +277,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("B3: a renewal extends its own lease and nobody else's, and creates none")
+    @DisplayName("B3: a renewal extends only its holder's lease, and never creates one")
     void renewsOnlyItsOwn() {
         Holder own = holder();
         get(fixture.backend.tryAcquire(new AcquireCommand("own", own, Duration.ofSeconds(5), 0, 1)));
@@ -353,8 +353,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName(
-            "D6: several tokens at a time are consecutive, no other grant gets them, and a repeat answers the same")
+    @DisplayName("D6: a block of tokens is consecutive and exclusive, and a repeated attempt gets the same block")
     void reservesTokens() {
         Holder holder = holder();
         fixture.setFree("a", 1_000_000_000_000_999_990L);
@@ -373,7 +372,7 @@ class RedisLocksTest {
     }
 
     @Test
-    @DisplayName("D6: tokens that are reserved do not go beyond the last one either")
+    @DisplayName("D6: a block of tokens cannot overflow either")
     void reservesNothingBeyondTheLast() {
         fixture.setFree("a", Long.MAX_VALUE - 3);
 
@@ -397,7 +396,7 @@ class RedisLocksTest {
                 "1234567890123456-abc0123456789abcdef000360x",
                 "1234567890123456-abc0123456789abcdef0003600 x"
             })
-    @DisplayName("A9: what only looks like a lock is an error, and is not overwritten")
+    @DisplayName("A9: a value that only resembles a lock is an error, and is not overwritten")
     void almostALock(String value) {
         fixture.redis().set(fixture.lockKey("a"), value, SetArgs.Builder.px(60_000));
 
@@ -406,7 +405,7 @@ class RedisLocksTest {
     }
 
     @Test
-    void promisesWhatRedisCan() {
+    void reportsItsGuarantees() {
         assertThat(fixture.backend.consistency()).isEqualTo(Consistency.FAILOVER_CAN_GRANT_TWICE);
     }
 

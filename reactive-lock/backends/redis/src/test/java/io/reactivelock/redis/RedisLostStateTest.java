@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients die, and keys expire or are evicted, between any two requests: those that come later are answered as ever. */
+/** Later requests still work if a client dies, or a key expires or is evicted, between any two requests. */
 class RedisLostStateTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
@@ -47,13 +47,13 @@ class RedisLostStateTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @DisplayName("I8: an attempt gets permits of which a client that has died held some and awaited more")
+    @DisplayName("I8: an attempt gets permits after the death of a client that held some and waited for more")
     void grantsAfterTheDeathOfAClient(boolean wouldWait) {
         WaitQueue dead = permits(fixture.otherBackend());
         for (int i = 0; i < 5; i++) {
             get(dead.enqueue(command("gpu", holder(), SHORT, 2), CHECK));
         }
-        // a client that does not listen so long after it asked has died
+        // a client that has not subscribed so long after its attempt counts as dead
         Duration late = fixture.serverTime().plusMillis(1_100);
         await("time passes", () -> fixture.serverTime().compareTo(late) > 0);
 
@@ -65,7 +65,7 @@ class RedisLostStateTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", ":wait", ":waiters"})
-    @DisplayName("A7, D5: a lock goes on without any of its keys, whenever it was lost")
+    @DisplayName("A7, D5: a lock survives the loss of any of its keys at any moment")
     void locksSurviveTheLossOfAKey(String key) {
         RedisLockBackend backend = fixture.plainBackend().claimTime(SHORT);
         survivesTheLossOf(key, backend, backend);
@@ -73,7 +73,7 @@ class RedisLostStateTest {
 
     @ParameterizedTest
     @ValueSource(strings = {":permits", ":permits:wait", ":permits:waiters"})
-    @DisplayName("I8, D5: permits go on without any of their keys, whenever it was lost")
+    @DisplayName("I8, D5: permits survive the loss of any of their keys at any moment")
     void permitsSurviveTheLossOfAKey(String key) {
         RedisLockBackend backend = fixture.plainBackend().claimTime(SHORT);
         survivesTheLossOf(key, backend.permits().orElseThrow(), permits(backend));
@@ -109,7 +109,7 @@ class RedisLostStateTest {
     }
 
     @Test
-    @DisplayName("I8: nothing is left of a queue once nobody waits")
+    @DisplayName("I8: an empty queue leaves no key behind")
     void leavesNoQueueBehind() {
         WaitQueue queue = permits(fixture.backend);
         List<Holder> holders = IntStream.range(0, 3).mapToObj(i -> holder()).toList();

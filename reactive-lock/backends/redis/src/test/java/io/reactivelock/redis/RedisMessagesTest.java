@@ -28,7 +28,7 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** Messages say what happened, to which lock, where, and what to look at; none tells a password. */
+/** Messages name the event, the lock, the server and a remedy. They never contain a password. */
 class RedisMessagesTest {
     private static final String SECRET = "topsecret";
 
@@ -92,8 +92,8 @@ class RedisMessagesTest {
     }
 
     @Test
-    @DisplayName("an unknown command is told without what it was sent with, which may be a password")
-    void argumentsAreNotTold() {
+    @DisplayName("an unknown command is quoted without its arguments, which may contain a password")
+    void argumentsAreNotQuoted() {
         String reply = "ERR unknown command `AUTH`, with args beginning with: `" + SECRET + "`, ";
         LockBackendException failure = RedisErrors.map("a", "redis:6379", new RedisCommandExecutionException(reply));
         assertThat(failure).hasMessageContaining("(redis:6379: ERR unknown command `AUTH`)");
@@ -126,7 +126,7 @@ class RedisMessagesTest {
                 .onErrorResume(LockBackendException.class, e -> Mono.just(e.getMessage())));
     }
 
-    /** Asks no network. */
+    /** Fails every lookup without using the network. */
     private static final class NoHosts extends AddressResolverGroup<InetSocketAddress> {
         @Override
         protected AddressResolver<InetSocketAddress> newResolver(EventExecutor executor) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.test.StepVerifier;
 
-/** What the user says in a {@code RedisURI} holds for all connections, with a client of the backend's own and with the user's. */
+/** The options of a {@code RedisURI} apply to all connections, with the backend's own client and with the user's. */
 class RedisOptionsTest {
     private final List<RedisClient> clients = new ArrayList<>();
     private RedisServer server;

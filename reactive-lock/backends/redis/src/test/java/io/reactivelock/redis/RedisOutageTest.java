@@ -28,7 +28,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** What a client keeps of the acquires that an outage has failed. */
+/** Acquires that fail in an outage must not stay in memory. */
 class RedisOutageTest {
     private static final LockRequest REQUEST = LockRequest.of("a").leaseTime(Duration.ofSeconds(1));
 
@@ -67,7 +67,7 @@ class RedisOutageTest {
     }
 
     @Test
-    @DisplayName("G7: nothing stays of an acquire that an outage has failed, however many there are")
+    @DisplayName("G7: acquires that fail in an outage leave no objects behind")
     void keepsNothing() {
         fail(500);
         long before = liveObjects();
@@ -75,7 +75,7 @@ class RedisOutageTest {
         await("what is kept of 4,000 acquires is less than 400 objects", () -> liveObjects() - before < 400);
     }
 
-    /** Of ours and of the driver. The JVM collects its garbage before it counts. */
+    /** Counts the objects of this library and of Lettuce. The JVM collects garbage before it counts. */
     private static long liveObjects() {
         try {
             String histogram = (String) ManagementFactory.getPlatformMBeanServer()
@@ -96,11 +96,11 @@ class RedisOutageTest {
         }
     }
 
-    /** As long as an outage can be: {@code -Dreactivelock.outage.minutes=10}. */
+    /** Runs a long outage on request: {@code -Dreactivelock.outage.minutes=10}. */
     @Test
     @Timeout(value = 3, unit = TimeUnit.HOURS)
     @EnabledIfSystemProperty(named = "reactivelock.outage.minutes", matches = "\\d+")
-    @DisplayName("G7: with 500 acquires a second the heap is at the end at most 20 % above that of the first minute")
+    @DisplayName("G7: at 500 acquires per second, the heap grows by at most 20 % after the first minute")
     void heapOfALongOutage() {
         List<Long> kilobytes = new ArrayList<>();
         for (int minute = 0; minute < Integer.getInteger("reactivelock.outage.minutes"); minute++) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Permits pass the contracts of locks, as the only one of one, and their own. */
+/** Permits pass their own contracts, and with a limit of one also the contracts of locks. */
 class RedisPermitsTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
@@ -52,7 +52,7 @@ class RedisPermitsTest {
             return PermitLocks.of(fixture.otherBackend());
         }
 
-        /** Longer than a busy machine may stand still. */
+        /** Longer than any pause of a busy machine. */
         @Override
         public Duration leaseTime() {
             return Duration.ofSeconds(3);

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** B8: renewals go on whatever becomes of the connection for commands and of the thread that delivers leases. */
+/** B8: renewals depend neither on the command connection nor on the thread that delivers leases. */
 class RedisRenewalConnectionTest {
     private static final LockRequest REQUEST = LockRequest.of("slow")
             .leaseTime(Duration.ofSeconds(20))
@@ -81,7 +81,7 @@ class RedisRenewalConnectionTest {
 
     @ParameterizedTest
     @MethodSource("backends")
-    @DisplayName("B8: a subscriber that blocks the thread on which leases are delivered costs no renewal")
+    @DisplayName("B8: a subscriber that blocks the delivering thread delays no renewal")
     void blockedThread(Function<RedisRenewalConnectionTest, RedisLockBackend> factory) {
         LockClient locks = LockClient.create(factory.apply(this));
         List<Lease> leases = leases(locks);
@@ -92,8 +92,7 @@ class RedisRenewalConnectionTest {
     }
 
     @Test
-    @DisplayName(
-            "B8: a client of the backend's own answers renewals on event loops of their own, also after reconnects")
+    @DisplayName("B8: with the backend's own clients, renewals have their own event loops, also after reconnects")
     void ownEventLoops() {
         RedisLockBackend backend = RedisLockBackend.create(uri());
         for (int i = 0; i < 3; i++) {
@@ -111,7 +110,7 @@ class RedisRenewalConnectionTest {
         backend.close().block(PATIENCE);
     }
 
-    /** As Lettuce names its threads: {@code lettuce-nioEventLoop-<group>-<thread>}. */
+    /** Lettuce names its threads {@code lettuce-nioEventLoop-<group>-<thread>}. */
     private static String eventLoopGroup() {
         String thread = Thread.currentThread().getName();
         assertThat(thread).startsWith("lettuce-").matches(".*-\\d+-\\d+");
@@ -139,7 +138,7 @@ class RedisRenewalConnectionTest {
                 .collectList());
     }
 
-    /** An answer that comes before all is subscribed is delivered by the thread that subscribes: holds it until then. */
+    /** Holds replies back until the subscription is complete. Otherwise the subscribing thread would deliver them. */
     private <T> Mono<T> onDriverThread(Mono<T> answer) {
         return Mono.create(sink -> {
             proxy.holdReplies();

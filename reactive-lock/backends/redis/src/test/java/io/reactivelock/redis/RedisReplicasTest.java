@@ -59,7 +59,7 @@ class RedisReplicasTest {
     }
 
     @Test
-    @DisplayName("D10: a grant that the replica has is one")
+    @DisplayName("D10: a replicated grant is accepted")
     void granted() {
         assertThat(get(backend(PATIENCE).tryAcquire(command("a", holder())))).isInstanceOf(Granted.class);
         assertThat(get(backend(PATIENCE).enqueue(command("b", holder()), CHECK)))
@@ -67,7 +67,7 @@ class RedisReplicasTest {
     }
 
     @Test
-    @DisplayName("D10: with fewer replicas nothing is granted, and nothing stays")
+    @DisplayName("D10: with too few replicas, the attempt fails and leaves no lock")
     void tooFew() {
         replica.close();
         LockClient locks = LockClient.create(backend(Duration.ofMillis(50)));
@@ -96,7 +96,7 @@ class RedisReplicasTest {
             attempt.subscribe(granted -> {}, e -> {});
             awaitWait();
             fixture.redis().clientKill(KillArgs.Builder.typeNormal().skipme());
-            // sent again, WAIT is answered well, but for all that is known by another master
+            // the repeated WAIT succeeds, but it may have reached another master
             RedisFixture.resume(replica);
 
             assertThatThrownBy(() -> attempt.block(PATIENCE)).isInstanceOf(LockBackendException.class);
@@ -133,7 +133,7 @@ class RedisReplicasTest {
     }
 
     @Test
-    @DisplayName("D10: one WAIT at a time, and its count is that of all grants before it")
+    @DisplayName("D10: one WAIT runs at a time, and it covers all earlier grants")
     void oneWaitForMany() {
         RedisLockBackend backend = backend(Duration.ofMinutes(2));
         Mono<AttemptResult> first =
@@ -157,7 +157,7 @@ class RedisReplicasTest {
         } finally {
             RedisFixture.resume(replica);
         }
-        // the others leave in three calls: the first two alone, and the rest together
+        // the others are sent in three calls: the first two alone, and the rest together
         assertThat(cost.get("wait")).isBetween(2L, 4L);
     }
 
@@ -188,7 +188,7 @@ class RedisReplicasTest {
     }
 
     @Test
-    @DisplayName("what cannot be is refused at call time")
+    @DisplayName("invalid replica options are rejected at once")
     void refused() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> fixture.backend.replicas(0, PATIENCE))

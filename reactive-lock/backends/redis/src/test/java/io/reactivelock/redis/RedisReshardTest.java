@@ -175,8 +175,7 @@ class RedisReshardTest {
     }
 
     @Test
-    @DisplayName(
-            "A7, D1: a lock is taken, found taken and freed in a slot that is half moved, on whichever side its key is")
+    @DisplayName("A7, D1: in a half-moved slot, a lock can be taken, found busy and released on either node")
     void lockingInADividedSlot() {
         RedisLockBackend backend = RedisLockBackend.create(client);
         List<String> names = Stream.iterate(0, i -> i + 1)
@@ -184,7 +183,7 @@ class RedisReshardTest {
                 .filter(other -> slot(other) == slot(name))
                 .limit(6)
                 .toList();
-        // 0 and 1 are held, 2 and 3 are free and were held before, 4 and 5 were never asked for
+        // 0 and 1 are held, 2 and 3 were released, 4 and 5 were never used
         List<Granted> before = names.stream()
                 .limit(4)
                 .map(other -> (Granted) get(backend.tryAcquire(command(other, owner))))
@@ -228,7 +227,7 @@ class RedisReshardTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @DisplayName("A7: an acquire amid the move ends in a grant, at the latest when the move is finished")
+    @DisplayName("A7: an acquire during the move gets a grant, at the latest when the move is finished")
     void acquiringAmid(boolean usedBefore) {
         if (usedBefore) {
             get(holders.acquire(request).flatMap(Lease::release));
@@ -248,7 +247,7 @@ class RedisReshardTest {
     }
 
     @Test
-    @DisplayName("A7, C3: a release amid the move frees the lock, at the latest when the move is finished")
+    @DisplayName("A7, C3: a release during the move frees the lock, at the latest when the move is finished")
     void releasingAmid() {
         Lease held = get(holders.acquire(request));
         SlotMove move = cluster.beginMove(slot(name), to);

@@ -28,9 +28,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
-/** {@code rediss://}: on a server with a certificate that signs itself. */
+/** {@code rediss://} on a server with a self-signed certificate. */
 class RedisTlsTest {
-    /** Three of them, one after the other, the first in a JVM that has never done any. */
+    /** Allows for three handshakes in a row, the first of them in a cold JVM. */
     private static final Duration HANDSHAKES = Duration.ofMinutes(1);
 
     private static File certificate;
@@ -83,13 +83,13 @@ class RedisTlsTest {
     }
 
     @Test
-    @DisplayName("the user's client verifies the server with what the user trusts")
+    @DisplayName("the user's client verifies the server with the user's trust store")
     void trusted() {
         assertWorks(SslOptions.builder().trustManager(certificate).build());
     }
 
     @Test
-    @DisplayName("the user's client brings the user's certificate to a server that asks for one")
+    @DisplayName("the user's client presents its certificate to a server that requires one")
     void clientCertificate() {
         configure("tls-auth-clients", "yes");
 
@@ -111,7 +111,7 @@ class RedisTlsTest {
     }
 
     @Test
-    @DisplayName("a backend with a client of its own verifies no server where the URI says so")
+    @DisplayName("the backend's own client skips the verification if the URI says so")
     void unverified() {
         assertWorks(RedisLockBackend.create(uri + "?verifyPeer=NONE"));
     }
@@ -129,7 +129,7 @@ class RedisTlsTest {
     }
 
     @Test
-    @DisplayName("a server that nobody vouches for gets no command")
+    @DisplayName("an untrusted server gets no command")
     void untrusted() {
         RedisLockBackend backend = RedisLockBackend.create(uri);
 

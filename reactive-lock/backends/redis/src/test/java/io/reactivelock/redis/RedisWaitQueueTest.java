@@ -67,7 +67,7 @@ class RedisWaitQueueTest {
                 .then(() -> {
                     assertThat(fixture.enqueue("a", first)).isInstanceOf(Queued.class);
                     assertThat(fixture.enqueue("a", second)).isInstanceOf(Queued.class);
-                    // one that tries again keeps its place
+                    // a repeated attempt keeps its place
                     assertThat(fixture.enqueue("a", first)).isInstanceOf(Queued.class);
                     fixture.release("a", owner);
                 })
@@ -83,7 +83,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("the queue goes when nobody waits, and lives while somebody tries again")
+    @DisplayName("the queue expires without waiters, and each attempt extends it")
     void queueExpires() {
         fixture.enqueue("a", holder());
         Holder waiter = holder();
@@ -98,8 +98,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName(
-            "F1: the queue outlives the silence of its waiters, however long that is, and whoever comes after them")
+    @DisplayName("F1: the queue outlives the longest check interval, even if later waiters have shorter ones")
     void outlivesSilence() {
         Duration silence = Duration.ofMinutes(20);
         fixture.tryAcquire("a", holder());
@@ -178,7 +177,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("a claim is not longer than the lease that the winner asked for")
+    @DisplayName("a claim time is limited by the waiter's lease time")
     void shortLeaseShortClaim() {
         Holder owner = holder();
         Holder waiter = holder();
@@ -192,8 +191,8 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("D4: a hand-off gives what the waiter asked for last: its floor, and its tokens")
-    void grantsWhatWasAskedForLast() {
+    @DisplayName("D4: a hand-off uses the floor and the token count of the waiter's last attempt")
+    void grantsTheLastRequestedTerms() {
         Holder owner = holder();
         Holder waiter = holder();
         Holder next = holder();
@@ -213,8 +212,8 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("a free lock with a queue goes to its first waiter, whoever tries; only the first gets it by asking")
-    void nobodyOvertakes() {
+    @DisplayName("a free lock with a queue goes to its first waiter, also if another holder makes the attempt")
+    void noAttemptOvertakes() {
         Holder first = holder();
         Holder second = holder();
         fixture.enqueue("a", holder());
@@ -225,7 +224,7 @@ class RedisWaitQueueTest {
         assertThat(handOff(() -> assertThat(fixture.tryAcquire("a", holder())).isInstanceOf(Busy.class))
                         .holder())
                 .isEqualTo(first);
-        fixture.expire("a"); // the winner died
+        fixture.expire("a"); // the waiter that got the lock has died
         assertThat(handOff(() -> assertThat(fixture.enqueue("a", first)).isInstanceOf(Queued.class))
                         .holder())
                 .isEqualTo(second);
@@ -236,8 +235,8 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("a waiter that cannot hear yet, for it has just come, keeps its turn")
-    void waitsForWhoHasJustCome() {
+    @DisplayName("a new waiter keeps its turn although its client has not subscribed yet")
+    void waitsForANewWaiter() {
         Holder owner = holder();
         Holder first = holder();
         fixture.enqueue("a", owner);
@@ -252,7 +251,7 @@ class RedisWaitQueueTest {
 
     @Test
     @DisplayName("F1: waiters that stay silent for three check intervals lose their place when it is their turn")
-    void dropsTheSilent() {
+    void dropsSilentWaiters() {
         Holder owner = holder();
         Holder alive = holder();
         fixture.enqueue("a", owner);
@@ -266,7 +265,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("the further back, the longer a waiter may stay silent")
+    @DisplayName("waiters further back may stay silent for longer")
     void asksLessOftenFurtherBack() {
         fixture.enqueue("a", holder());
         List<Duration> intervals = get(Flux.range(0, 17)
@@ -280,14 +279,14 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("a holder that stands in the queue itself hands on to the next, not to itself")
+    @DisplayName("a holder that is also in the queue hands on to the next waiter, not to itself")
     void doesNotHandOnToItself() {
         Holder owner = holder();
         Holder first = holder();
         Holder second = holder();
         fixture.enqueue("a", owner);
         fixture.enqueue("a", first);
-        fixture.redis().del(fixture.lockKey("a")); // evicted: that there is a queue is forgotten
+        fixture.redis().del(fixture.lockKey("a")); // an eviction loses the mark for waiters
         assertThat(fixture.enqueue("a", first)).isInstanceOf(Granted.class);
         fixture.enqueue("a", second);
 
@@ -295,7 +294,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F5: leaving takes the place in the queue back, and calls nobody while the lock is held")
+    @DisplayName("F5: leaving removes the waiter, and causes no hand-off while the lock is held")
     void leavesTheQueue() {
         Holder owner = holder();
         Holder waiter = holder();
@@ -329,7 +328,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F5: a turn that crossed the leaving goes to the next waiter")
+    @DisplayName("F5: a hand-off that crosses a leave goes to the next waiter")
     void handsOnATurn() {
         Holder owner = holder();
         Holder leaving = holder();
@@ -350,7 +349,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("A9: a queue that is not ours is an error for waiters, and keeps nobody from releasing")
+    @DisplayName("A9: a foreign value in the queue fails waiters, but not a release")
     void foreignQueue() {
         Holder owner = holder();
         fixture.redis().set(fixture.waitKey("a"), "mine");
@@ -365,7 +364,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("A9: a hand-off overwrites nothing that was put in the place of the lock, and grants nothing")
+    @DisplayName("A9: a release does not overwrite a foreign value that replaced the lock, and grants nothing")
     void handOffOverwritesNothing() {
         fixture.enqueue("a", holder());
         fixture.enqueue("a", holder());
@@ -404,7 +403,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F6: a new connection subscribes again, and every waiter is told to look")
+    @DisplayName("F6: a new connection subscribes again, and makes every waiter check")
     void resubscribes() {
         Holder owner = holder();
         Holder waiter = holder();
@@ -441,7 +440,7 @@ class RedisWaitQueueTest {
         other.close().block(PATIENCE);
     }
 
-    /** The one signal that the action causes. */
+    /** Returns the single signal that the action causes. */
     private HandOff handOff(Runnable action) {
         List<HandOff> told = new ArrayList<>();
         // the end of an earlier subscription may cause one more recheck

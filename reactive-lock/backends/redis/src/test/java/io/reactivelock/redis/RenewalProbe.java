@@ -9,12 +9,12 @@ import reactor.core.scheduler.Schedulers;
 
 /** Watches the renewals of leases from outside. */
 final class RenewalProbe {
-    /** For servers that are replaced meanwhile. */
+    /** Long enough for a failover. */
     static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private RenewalProbe() {}
 
-    /** Waits for a renewal that is answered from now on. */
+    /** Waits for the next successful renewal. */
     static void await(Lease lease) {
         next(lease)
                 .timeout(PATIENCE, Mono.error(() -> new AssertionError("no renewal within " + PATIENCE)))
@@ -30,7 +30,7 @@ final class RenewalProbe {
         });
     }
 
-    /** Asks again and again. */
+    /** Polls until the condition holds. */
     static Mono<Void> until(BooleanSupplier condition) {
         return Mono.fromSupplier(condition::getAsBoolean)
                 .filter(met -> met)

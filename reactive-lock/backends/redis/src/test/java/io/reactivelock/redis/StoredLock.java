@@ -9,11 +9,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Redis has of a lock, read as docs/stores/redis.md describes it.
+ * A lock's stored value, parsed as docs/stores/redis.md describes it.
  *
- * @param token the last one
- * @param holder who had the lock last and did not release it; null of a lock that was released
- * @param contended whether somebody stands in the queue
+ * @param token the last token
+ * @param holder the last holder; null if it has released the lock
+ * @param contended whether the lock has waiters
  */
 record StoredLock(long token, @Nullable Holder holder, boolean contended) {
     private static final Pattern FORMAT =

@@ -1,0 +1,249 @@
+package io.reactivelock.redis;
+
+import io.lettuce.core.api.StatefulConnection;
+import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.protocol.AsyncCommand;
+import io.lettuce.core.protocol.CommandArgs;
+import io.lettuce.core.protocol.CommandType;
+import io.netty.buffer.ByteBuf;
+import io.reactivelock.Holder;
+import io.reactivelock.redis.LockCommand.Pending;
+import io.reactivelock.redis.ScriptKeys.Scope;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One script call that carries several commands. The batch is also the call's arguments: it encodes itself straight
+ * into the connection's buffer, because Lettuce's own arguments cost several objects each.
+ */
+final class CommandBatch extends CommandArgs<String, String> {
+    /** A generous size of one encoded command, so that the buffer grows at most once. */
+    private static final int BYTES_PER_COMMAND = 256;
+
+    private static final int BYTES_OF_TERMS = 128;
+    private static final int CRLF = '\r' << 8 | '\n';
+    private static final byte[] EMPTY = {};
+
+    final Scope scope;
+    private final ScriptKeys keys;
+    private final RedisScript script;
+    private final boolean byDigest;
+    private final List<Pending<?>> commands;
+
+    /** Counts the commands that are not cancelled, plus one until the batch is sent. */
+    private final AtomicInteger interested = new AtomicInteger(1);
+
+    private @Nullable AsyncCommand<String, String, String> call;
+    private volatile @Nullable StatefulConnection<String, String> connection;
+    private volatile boolean written;
+
+    CommandBatch(RedisScript script, boolean byDigest, ScriptKeys keys, Scope scope, int capacity) {
+        super(StringCodec.UTF8);
+        this.script = script;
+        this.byDigest = byDigest;
+        this.keys = keys;
+        this.scope = scope;
+        this.commands = new ArrayList<>(capacity);
+    }
+
+    /** Adds a command unless it was cancelled. The batch must not have been sent. */
+    void include(Pending<?> pending) {
+        interested.incrementAndGet();
+        if (pending.assignTo(this)) {
+            commands.add(pending);
+        } else {
+            interested.decrementAndGet();
+        }
+    }
+
+    int size() {
+        return commands.size();
+    }
+
+    /** Moves the commands to a batch with the script's text, for a server that does not know the digest. */
+    CommandBatch withScriptText() {
+        CommandBatch batch = new CommandBatch(script, false, keys, scope, commands.size());
+        commands.forEach(batch::include);
+        return batch;
+    }
+
+    /** Moves each command to a batch of its own, for a server that has rejected the keys of this batch. */
+    List<CommandBatch> split(Scope narrower) {
+        List<CommandBatch> batches = new ArrayList<>(commands.size());
+        for (Pending<?> pending : commands) {
+            CommandBatch single = new CommandBatch(script, byDigest, keys, narrower, 1);
+            single.include(pending);
+            batches.add(single);
+        }
+        return batches;
+    }
+
+    /** Hands the batch to Lettuce, which throws if its client was shut down. Returns the pending reply. */
+    AsyncCommand<String, String, String> send(StatefulConnection<String, String> target) {
+        connection = target;
+        AsyncCommand<String, String, String> sent =
+                RedisScript.dispatch(target, byDigest ? CommandType.EVALSHA : CommandType.EVAL, this);
+        call = sent;
+        loseInterest();
+        return sent;
+    }
+
+    /** Returns the connection that the batch was sent on. */
+    StatefulConnection<String, String> connection() {
+        return Objects.requireNonNull(connection, "connection");
+    }
+
+    /** Returns true once no later call of any thread can overtake this batch. */
+    boolean isWritten() {
+        return written || (call != null && call.isDone());
+    }
+
+    /** Withdraws the batch from Lettuce's queue once all of its commands are cancelled. (A3) */
+    void loseInterest() {
+        if (interested.decrementAndGet() == 0 && call != null) {
+            call.cancel();
+        }
+    }
+
+    /** Gives each command its line of the reply. */
+    void complete(String reply) {
+        int from = 0;
+        for (int i = 0; i < commands.size(); i++) {
+            int newline = reply.indexOf('\n', from);
+            int to = newline < 0 ? reply.length() : newline;
+            commands.get(i).complete(reply, from, to);
+            from = to + 1;
+        }
+    }
+
+    void fail(Throwable error) {
+        commands.forEach(pending -> pending.fail(error));
+    }
+
+    /** A Cluster client routes the call by this key. */
+    @Override
+    public ByteBuffer getFirstEncodedKey() {
+        return ByteBuffer.wrap(command(0).key);
+    }
+
+    @Override
+    public int count() {
+        return 2 + keyCount() + commands.size();
+    }
+
+    /** Encodes the arguments of EVAL or EVALSHA. Lettuce calls this again if it repeats the call after a reconnect. */
+    @Override
+    public void encode(ByteBuf out) {
+        byte[] body = byDigest ? script.digest : script.text;
+        out.ensureWritable(body.length + BYTES_OF_TERMS + BYTES_PER_COMMAND * commands.size());
+        writeString(out, body, EMPTY);
+        writeNumber(out, keyCount());
+        writeKeys(out);
+        writeArguments(out);
+        written = true;
+    }
+
+    private LockCommand<?> command(int index) {
+        return commands.get(index).command;
+    }
+
+    private boolean declaresQueue(LockCommand<?> command) {
+        return scope != Scope.MOVING_SLOT && command.template.hasQueue;
+    }
+
+    private int keyCount() {
+        int count = commands.size() + keys.shared(scope).length;
+        for (int i = 0; i < commands.size(); i++) {
+            if (declaresQueue(command(i))) {
+                count += ScriptKeys.QUEUE_SUFFIXES.length + (keys.hasLegacy() ? ScriptKeys.LEGACY_SUFFIXES.length : 0);
+            }
+        }
+        return count;
+    }
+
+    /** Writes the keys in the order that {@code lock.lua} describes. */
+    private void writeKeys(ByteBuf out) {
+        for (int i = 0; i < commands.size(); i++) {
+            writeString(out, command(i).key, EMPTY);
+        }
+        for (int i = 0; i < commands.size(); i++) {
+            LockCommand<?> command = command(i);
+            if (declaresQueue(command)) {
+                writeStrings(out, command.key, ScriptKeys.QUEUE_SUFFIXES);
+                if (keys.hasLegacy()) {
+                    writeStrings(out, ScriptFormat.bytes(keys.legacy(command.lockName)), ScriptKeys.LEGACY_SUFFIXES);
+                }
+            }
+        }
+        writeStrings(out, EMPTY, keys.shared(scope));
+    }
+
+    private void writeArguments(ByteBuf out) {
+        byte[] lastTerms = EMPTY;
+        for (int i = 0; i < commands.size(); i++) {
+            LockCommand<?> command = command(i);
+            byte[] terms = Arrays.equals(command.template.terms, lastTerms) ? EMPTY : command.template.terms;
+            lastTerms = terms.length > 0 ? terms : lastTerms;
+            writeArgument(out, command.holder, command.template.argument, terms);
+        }
+    }
+
+    private static void writeArgument(ByteBuf out, @Nullable Holder holder, byte[] argument, byte[] terms) {
+        writeLength(out, (holder == null ? 0 : 2 * Long.BYTES) + argument.length + terms.length);
+        if (holder != null) {
+            out.writeLong(holder.high()).writeLong(holder.low());
+        }
+        writeRest(out, argument, terms);
+    }
+
+    private static void writeStrings(ByteBuf out, byte[] stem, byte[][] suffixes) {
+        for (byte[] suffix : suffixes) {
+            writeString(out, stem, suffix);
+        }
+    }
+
+    /** Writes a bulk string of the Redis protocol: {@code $<length>\r\n<bytes>\r\n}. */
+    private static void writeString(ByteBuf out, byte[] stem, byte[] suffix) {
+        writeLength(out, stem.length + suffix.length);
+        writeRest(out, stem, suffix);
+    }
+
+    /** Skips empty parts, because the buffer checks its bounds and its reference count at every write. */
+    private static void writeRest(ByteBuf out, byte[] first, byte[] second) {
+        if (first.length > 0) {
+            out.writeBytes(first);
+        }
+        if (second.length > 0) {
+            out.writeBytes(second);
+        }
+        out.writeShort(CRLF);
+    }
+
+    private static void writeNumber(ByteBuf out, int number) {
+        int digits = 1;
+        for (int rest = number; rest >= 10; rest /= 10) {
+            digits++;
+        }
+        writeLength(out, digits);
+        writeDigits(out, number);
+        out.writeShort(CRLF);
+    }
+
+    private static void writeLength(ByteBuf out, int length) {
+        out.writeByte('$');
+        writeDigits(out, length);
+        out.writeShort(CRLF);
+    }
+
+    private static void writeDigits(ByteBuf out, int number) {
+        if (number >= 10) {
+            writeDigits(out, number / 10);
+        }
+        out.writeByte('0' + number % 10);
+    }
+}

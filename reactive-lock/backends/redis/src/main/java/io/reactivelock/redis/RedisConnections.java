@@ -1,0 +1,164 @@
+package io.reactivelock.redis;
+
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.api.StatefulConnection;
+import io.lettuce.core.cluster.RedisClusterClient;
+import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * The connections of a backend and its copies: for commands, for renewals and for pub/sub. Renewals have their own, so
+ * that a slow script or subscriber cannot delay them. (B8)
+ */
+final class RedisConnections {
+    private static final Logger LOG = Loggers.getLogger(RedisConnections.class);
+
+    /** The topology that the user has configured. */
+    final RedisTopology topology;
+
+    /** The configured topology, until a CROSSSLOT reply reveals shards. */
+    final AtomicReference<RedisTopology> discovered;
+
+    final LazyConnection<? extends StatefulConnection<String, String>> commands;
+    final LazyConnection<? extends StatefulConnection<String, String>> renewals;
+
+    /** Null for a polling backend. */
+    final @Nullable LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> pubSub;
+
+    final MasterCheck commandsMaster;
+    final MasterCheck renewalsMaster;
+    private final Mono<Void> close;
+
+    /**
+     * Chains the connections, so that they always open in the same order. Netty assigns a client's event loops in turn,
+     * so commands and renewals then get different ones.
+     *
+     * @param shutdown shuts down the clients that the backend has created
+     */
+    private RedisConnections(
+            RedisTopology topology,
+            LazyConnection<? extends StatefulConnection<String, String>> commands,
+            LazyConnection<? extends StatefulConnection<String, String>> renewals,
+            @Nullable LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> pubSub,
+            Mono<Void> shutdown) {
+        this.topology = topology;
+        this.discovered = new AtomicReference<>(topology);
+        this.commandsMaster = MasterCheck.of(topology);
+        this.renewalsMaster = MasterCheck.of(topology);
+        this.commands = commands.whenOpened(this::commandsOpened);
+        this.renewals = renewals.after(this.commands).whenOpened(renewalsMaster::watch);
+        this.pubSub = pubSub == null ? null : pubSub.after(this.renewals);
+        if (this.pubSub != null && topology == RedisTopology.ONE_MASTER) {
+            LazyConnection.replaceTogether(List.of(this.commands, this.renewals, this.pubSub));
+        }
+        this.close = Mono.defer(this::closeConnections)
+                .onErrorResume(e -> shutdown.then(Mono.error(e)))
+                .then(shutdown)
+                .cache();
+    }
+
+    /** Creates a second client for renewals, so that they share no event loop with commands. */
+    static RedisConnections of(RedisURI uri) {
+        RedisClient client = RedisClient.create(uri);
+        RedisClient renewing = RedisClient.create(uri);
+        String server = FailureText.address(uri);
+        return new RedisConnections(
+                RedisTopology.ONE_MASTER,
+                LazyConnection.owned(server, () -> client.connectAsync(StringCodec.UTF8, uri)),
+                LazyConnection.owned(server, () -> renewing.connectAsync(StringCodec.UTF8, uri)),
+                LazyConnection.owned(server, () -> client.connectPubSubAsync(StringCodec.UTF8, uri)),
+                Mono.whenDelayError(shutdown(client), shutdown(renewing)));
+    }
+
+    static RedisConnections of(RedisClient client) {
+        return new RedisConnections(
+                RedisTopology.ONE_MASTER,
+                onOwnThread(() -> client.connect(StringCodec.UTF8)),
+                onOwnThread(() -> client.connect(StringCodec.UTF8)),
+                onOwnThread(() -> client.connectPubSub(StringCodec.UTF8)),
+                Mono.empty());
+    }
+
+    static RedisConnections of(RedisClusterClient client) {
+        return new RedisConnections(
+                RedisTopology.CLUSTER,
+                afterRefresh(client, () -> client.connectAsync(StringCodec.UTF8)),
+                afterRefresh(client, () -> client.connectAsync(StringCodec.UTF8)),
+                afterRefresh(client, () -> client.connectPubSubAsync(StringCodec.UTF8)),
+                Mono.empty());
+    }
+
+    static RedisConnections given(
+            RedisTopology topology,
+            StatefulConnection<String, String> commands,
+            StatefulConnection<String, String> renewals,
+            StatefulRedisPubSubConnection<String, String> pubSub) {
+        var givenCommands = LazyConnection.given(commands);
+        var givenRenewals = LazyConnection.given(renewals);
+        RedisSignals.requireCodec(Objects.requireNonNull(pubSub, "pubSub"));
+        return new RedisConnections(topology, givenCommands, givenRenewals, LazyConnection.given(pubSub), Mono.empty());
+    }
+
+    static RedisConnections polling(RedisTopology topology, StatefulConnection<String, String> connection) {
+        return new RedisConnections(
+                topology, LazyConnection.given(connection), LazyConnection.given(connection), null, Mono.empty());
+    }
+
+    /**
+     * A {@code RedisClient} connects to its default URI only with a blocking method. Each attempt gets a new thread,
+     * because attempts that hang at a frozen server must not fill a shared pool.
+     */
+    private static <C extends StatefulConnection<String, String>> LazyConnection<C> onOwnThread(Callable<C> connect) {
+        Mono<C> attempt =
+                Mono.fromCallable(connect).subscribeOn(Schedulers.fromExecutor(RedisConnections::startThread));
+        return LazyConnection.owned(RedisErrors.UNNAMED, attempt::toFuture);
+    }
+
+    private static void startThread(Runnable connect) {
+        Thread thread = new Thread(connect, "reactive-lock-redis-connect");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    /** A Cluster client connects without blocking only if it knows the partitions. */
+    private static <C extends StatefulConnection<String, String>> LazyConnection<C> afterRefresh(
+            RedisClusterClient client, Supplier<CompletionStage<C>> connect) {
+        return LazyConnection.owned(
+                RedisErrors.UNNAMED, () -> client.refreshPartitionsAsync().thenCompose(refreshed -> connect.get()));
+    }
+
+    /** Without a quiet period, Netty leaks the channel of a reconnect that registers while its event loop ends. */
+    private static Mono<Void> shutdown(RedisClient client) {
+        return Mono.fromFuture(() -> client.shutdownAsync(1, 2_000, TimeUnit.MILLISECONDS));
+    }
+
+    private void commandsOpened(StatefulConnection<String, String> opened) {
+        commandsMaster.watch(opened);
+        EvictionWarning.check(opened);
+        renewals.get().subscribe(ready -> {}, e -> LOG.debug("The first renewal will connect again", e));
+    }
+
+    private Mono<Void> closeConnections() {
+        commandsMaster.stop();
+        renewalsMaster.stop();
+        return Mono.whenDelayError(commands.close(), renewals.close(), pubSub == null ? Mono.empty() : pubSub.close());
+    }
+
+    /** Closes the backend's own connections once. Then shuts down its own clients, even if closing has failed. */
+    Mono<Void> close() {
+        return close;
+    }
+}

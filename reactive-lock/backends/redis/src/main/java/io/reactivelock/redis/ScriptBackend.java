@@ -1,0 +1,108 @@
+package io.reactivelock.redis;
+
+import io.reactivelock.Permits;
+import io.reactivelock.redis.LockCommand.Template;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.Consistency;
+import io.reactivelock.spi.LeaseTimes;
+import io.reactivelock.spi.LockBackend;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The common part of locks and permits: attempts. A subclass encodes them for its script. */
+abstract class ScriptBackend implements LockBackend {
+    private static final LeaseTimes LEASE_TIMES =
+            new LeaseTimes(Duration.ofMillis(1), Duration.ofDays(365), Duration.ofMillis(1));
+
+    final RedisOptions options;
+    final CommandBatcher batcher;
+
+    /** The pub/sub channel on which this client learns of hand-offs to its waiters. */
+    final String channel;
+
+    /** Most attempts of a client ask for the same, so the last encoding is reused. */
+    private volatile @Nullable EncodedAttempt last;
+
+    private record EncodedAttempt(
+            Duration leaseTime,
+            long tokenAbove,
+            int tokens,
+            Permits permits,
+            @Nullable Duration checkInterval,
+            RedisTopology topology,
+            Template<AttemptResult> template) {
+        boolean fits(AcquireCommand command, @Nullable Duration interval, RedisTopology current) {
+            return tokenAbove == command.tokenAbove()
+                    && tokens == command.tokens()
+                    && leaseTime.equals(command.leaseTime())
+                    && permits.equals(command.permits())
+                    && Objects.equals(checkInterval, interval)
+                    && topology == current;
+        }
+    }
+
+    ScriptBackend(
+            RedisConnections connections, RedisOptions options, ScriptKeys keys, RedisScript script, String channel) {
+        this.options = options;
+        this.batcher = new CommandBatcher(connections.commands, connections.commandsMaster, keys, script);
+        this.channel = channel;
+    }
+
+    /**
+     * Encodes an attempt as the header of the script describes it.
+     *
+     * @param checkInterval how often the first waiter checks the lock; null for an attempt that does not join the queue
+     * @param topology the topology as discovered so far
+     */
+    abstract Template<AttemptResult> encode(
+            AcquireCommand command, @Nullable Duration checkInterval, RedisTopology topology);
+
+    /** Encodes the part of an attempt that makes it join the queue. Both scripts read the same. */
+    final String queueTerms(AcquireCommand command, Duration checkInterval, RedisTopology topology) {
+        long claimTime = Math.min(ScriptFormat.millis(command.leaseTime()), ScriptFormat.millis(options.claimTime()));
+        int oneServer = topology == RedisTopology.ONE_MASTER ? 1 : 0;
+        return ScriptFormat.millis(checkInterval) + " " + claimTime + ' ' + oneServer + ' ' + channel;
+    }
+
+    @Override
+    public final Mono<AttemptResult> tryAcquire(AcquireCommand command) {
+        return attempt(command, null);
+    }
+
+    final Mono<AttemptResult> attempt(AcquireCommand command, @Nullable Duration checkInterval) {
+        Mono<AttemptResult> attempt =
+                LockCommand.of(batcher, templateOf(command, checkInterval), command.name(), command.holder());
+        Replicas replicas = options.replicas();
+        return replicas == null ? attempt : replicas.confirm(this, command, attempt);
+    }
+
+    private Template<AttemptResult> templateOf(AcquireCommand command, @Nullable Duration checkInterval) {
+        RedisTopology topology = batcher.keys.topology();
+        EncodedAttempt encoded = last;
+        if (encoded == null || !encoded.fits(command, checkInterval, topology)) {
+            encoded = new EncodedAttempt(
+                    command.leaseTime(),
+                    command.tokenAbove(),
+                    command.tokens(),
+                    command.permits(),
+                    checkInterval,
+                    topology,
+                    encode(command, checkInterval, topology));
+            last = encoded;
+        }
+        return encoded.template();
+    }
+
+    @Override
+    public final Consistency consistency() {
+        return Consistency.FAILOVER_CAN_GRANT_TWICE;
+    }
+
+    @Override
+    public final LeaseTimes leaseTimes() {
+        return LEASE_TIMES;
+    }
+}
