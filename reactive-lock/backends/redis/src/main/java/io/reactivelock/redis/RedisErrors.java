@@ -175,11 +175,7 @@ final class RedisErrors {
             case "TOKENOVERFLOW" -> new Outcome(Kind.PERMANENT, "the fencing tokens of this lock are used up");
             case "NOAUTH" -> new Outcome(Kind.PERMANENT, "Redis wants a password; put it into the Redis URI");
             case "WRONGPASS" -> new Outcome(Kind.PERMANENT, "Redis refused the user or the password of the Redis URI");
-            case "NOPERM" ->
-                new Outcome(
-                        Kind.PERMANENT,
-                        "this Redis user lacks a right: for scripts and their commands, or for keys and channels with the key"
-                                + " prefix. docs/stores/redis.md lists them");
+            case "NOPERM" -> new Outcome(Kind.PERMANENT, missingPermission(message));
             case "ERR", "" -> ofText(message);
             default -> new Outcome(Kind.UNKNOWN, "Redis failed");
         };
@@ -216,6 +212,13 @@ final class RedisErrors {
             return new Outcome(Kind.PERMANENT, missingFeature(message));
         }
         return new Outcome(Kind.PERMANENT, "Redis refused the command");
+    }
+
+    private static String missingPermission(String message) {
+        return message.contains("'select'")
+                ? "this Redis user lacks a right: the database number in the Redis URI needs +select"
+                : "this Redis user lacks a right: for scripts and their commands, or for keys and channels with the key"
+                        + " prefix. docs/stores/redis.md lists them";
     }
 
     private static String missingFeature(String message) {

@@ -70,6 +70,15 @@ class RedisMessagesTest {
     }
 
     @Test
+    @DisplayName("a database number without the permission for SELECT names +select")
+    void missingSelect() {
+        try (RedisServer server = RedisServer.start("user default on nopass ~* &* +@all -select")) {
+            assertThat(message(RedisLockBackend.create("redis://" + server.host() + ":" + server.port() + "/3")))
+                    .contains("the database number in the Redis URI needs +select");
+        }
+    }
+
+    @Test
     void tlsOnOneSide() {
         try (RedisServer server = RedisServer.start()) {
             String address = server.host() + ":" + server.port();
