@@ -1,7 +1,16 @@
 package io.reactivelock.modules;
 
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -14,13 +23,65 @@ class CirclesTest {
             Set.of("DefaultLockClient", "LockClient"),
             "an interface whose static factory makes its one implementation",
             Set.of("Lease", "LeaseContext"),
-            "an interface whose static method asks the one place that knows where leases stand in the Context");
+            "an interface whose static method asks the one place that knows where leases stand in the Context",
+            Set.of(
+                    "AcquireSubscription",
+                    "Attempt",
+                    "BackendSession",
+                    "BackendSignals",
+                    "Delivery",
+                    "LeaseHandle",
+                    "MonoAcquire",
+                    "NamedLease",
+                    "NamedLock",
+                    "NamedLocks",
+                    "ReleaseTask",
+                    "RenewalBatcher",
+                    "Seat",
+                    "Waiters"),
+            "a lock starts requests and deliveries, and their results come back to it as events");
+
+    private static final JavaClasses CORE = PublishedJars.classesOf("reactive-lock-core");
 
     @Test
     void fewClassesOfCoreStandInACircle() {
-        assertThat(Circles.of(PublishedJars.classesOf("reactive-lock-core")))
-                .containsExactlyInAnyOrderElementsOf(ALLOWED.keySet())
-                .allMatch(circle -> circle.size() <= 3);
+        assertThat(Circles.of(CORE)).containsExactlyInAnyOrderElementsOf(ALLOWED.keySet());
+    }
+
+    /** Such an interface would hide a cycle from the test above. */
+    @Test
+    void noHiddenInterfaceHasASingleImplementation() {
+        assertThat(withOneImplementation(PublishedJars.classes())).isEmpty();
+    }
+
+    @Test
+    void anInterfaceWithASingleImplementationIsFound() { // the control
+        assertThat(withOneImplementation(new ClassFileImporter().importClasses(Hiding.class, Hidden.class)))
+                .containsExactly(Hiding.class.getName());
+    }
+
+    private interface Hiding {}
+
+    private static final class Hidden implements Hiding {}
+
+    /** Omits public interfaces, which users implement or replace in their tests. */
+    private static List<String> withOneImplementation(JavaClasses classes) {
+        return classes.stream()
+                .filter(type -> type.isInterface() && !type.getModifiers().contains(JavaModifier.PUBLIC))
+                .filter(type -> type.getAllSubclasses().size() == 1)
+                .map(JavaClass::getName)
+                .toList();
+    }
+
+    /** Events enter a lock from outside its monitor. A call from its own state would start a step within a step. */
+    @Test
+    void theStateOfALockNeverCallsIt() {
+        noClasses()
+                .that()
+                .haveNameMatching(".*\\.(Waiters|Seat|Grant|Step)")
+                .should()
+                .callMethodWhere(target(owner(simpleName("NamedLock"))))
+                .check(CORE);
     }
 
     @Test

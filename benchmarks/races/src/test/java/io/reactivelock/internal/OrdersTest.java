@@ -3,7 +3,7 @@ package io.reactivelock.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.internal.AcquireRaces.Asked;
-import io.reactivelock.internal.LocalQueueRaces.Scene;
+import io.reactivelock.internal.HandOffRaces.Scene;
 import io.reactivelock.internal.RenewalRaces.Due;
 import java.util.List;
 import java.util.function.Consumer;

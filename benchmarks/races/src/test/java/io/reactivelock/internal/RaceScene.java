@@ -31,7 +31,7 @@ final class RaceScene implements LockBackend {
             LockRequest.of("a").leaseTime(Duration.ofSeconds(10)).waitTime(Duration.ofSeconds(5));
 
     final AtomicLong now = new AtomicLong();
-    final LockEngine engine = new LockEngine(
+    final DefaultLockClient engine = new DefaultLockClient(
             this,
             LockClientOptions.defaults().localHandOff(10, REQUEST.leaseTime()).scheduler(new InlineScheduler(now)),
             new HolderSource(new Random(1)::nextBytes),
@@ -72,8 +72,8 @@ final class RaceScene implements LockBackend {
             scene.engine.acquire(REQUEST).subscribe(this);
         }
 
-        DefaultLease lease() {
-            return ((LeaseHandle) Objects.requireNonNull(lease)).granted();
+        NamedLease lease() {
+            return ((LeaseHandle) Objects.requireNonNull(lease)).lease;
         }
 
         @Override
@@ -101,10 +101,14 @@ final class RaceScene implements LockBackend {
 
     /** The one acquire that waits comes to its deadline. */
     void deadline() {
-        engine.runtime.timers().snapshot().stream()
+        engine.runtime.timers.snapshot().stream()
                 .filter(AcquireSubscription.class::isInstance)
-                .forEach(subscription ->
-                        subscription.onDue(engine.runtime.clock().nanos()));
+                .forEach(subscription -> subscription.onDue(engine.runtime.clock.nanos()));
+    }
+
+    /** Returns the lock while a caller holds it. */
+    NamedLock heldLock() {
+        return (NamedLock) engine.runtime.timers.snapshot().get(0);
     }
 
     /** The lock goes to another client. */

@@ -25,11 +25,11 @@ public final class RenewalRaces {
         public Due() {
             caller.acquire();
             client.grant(1);
-            client.engine.locks.renewals().add(caller.lease());
+            client.engine.lockSession.renewals.add(caller.lease().grant, client.heldLock(), 0);
         }
 
         void round() {
-            client.engine.locks.renewals().flush(client.engine.runtime.timers());
+            client.engine.lockSession.renewals.onDue(0);
         }
 
         void release() {

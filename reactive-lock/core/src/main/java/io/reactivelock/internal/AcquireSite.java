@@ -1,6 +1,6 @@
 package io.reactivelock.internal;
 
-/** Where an acquire was written: the cause of the warning that its lease was dropped. Never thrown. */
+/** The stack trace of a call to {@code acquire}, for the warning about a dropped lease. Never thrown. */
 final class AcquireSite extends Exception {
     private static final long serialVersionUID = 1;
 

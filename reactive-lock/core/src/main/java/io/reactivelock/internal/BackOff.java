@@ -5,9 +5,9 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays between the attempts of one acquire. Without a queue: exponential, capped, with full jitter (Brooker, "Exponential Backoff
- * And Jitter"). With a queue an attempt only guards against a lost notification, and the queue says how soon. Either way an attempt falls
- * just behind the moment at which the other holder's lease would end.
+ * The delays between attempts. Without a queue they grow exponentially up to a cap, with full jitter (Brooker,
+ * "Exponential Backoff And Jitter"). With a queue, an attempt only covers a lost signal, and the backend sets the delay.
+ * In both cases an attempt follows just after the current holder's lease would expire. (F1, F2)
  */
 final class BackOff {
     private final long minNanos;
@@ -15,7 +15,7 @@ final class BackOff {
     private final LongUnaryOperator random;
 
     /**
-     * @param random draws a number from zero to below the one that it is given
+     * @param random returns a number from zero to below its argument
      */
     BackOff(Duration min, Duration max, LongUnaryOperator random) {
         minNanos = min.toNanos();
@@ -24,7 +24,7 @@ final class BackOff {
     }
 
     long polling(int attempt) {
-        // a shift beyond the cap's bits would overflow
+        // A larger shift would overflow.
         long bound =
                 attempt >= Long.numberOfLeadingZeros(minNanos) - 1 ? maxNanos : Math.min(maxNanos, minNanos << attempt);
         return random(bound);
@@ -39,10 +39,7 @@ final class BackOff {
         return Math.min(check - random(check / 4 + 1), afterExpiry(remaining));
     }
 
-    /**
-     * Returns up to a thirty-second more than the delay, so that waiters which would ask at about the same time ask at once: their
-     * attempts leave in one call.
-     */
+    /** Lengthens the delay by up to a thirty-second, so that nearby attempts coincide and share one request. */
     static long together(long now, long delay) {
         long step = Math.max(1, Long.highestOneBit(delay) >> 5);
         return delay + (-(now + delay) & (step - 1));

@@ -2,21 +2,40 @@ package io.reactivelock.internal;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
-/** The one place that says what a backend's trouble means to a caller. */
+/** The errors for requests whose outcome the client does not know. (A4) */
 final class BackendErrors {
     private BackendErrors() {}
 
-    /** A backend says itself what its error means; of any other error the outcome is unknown. */
+    /** Keeps an error that the backend has classified. Any other error is an unknown outcome. */
     static LockBackendException of(String lockName, Throwable error) {
         return error instanceof LockBackendException known
                 ? known
-                : new LockBackendException(lockName, Kind.UNKNOWN, "the backend failed: " + error, error);
+                : unknown(lockName, "the backend failed: " + error, error);
     }
 
-    /** A backend ended a call without its result. */
-    static LockBackendException silent(String lockName, String call) {
-        return new LockBackendException(
-                lockName, Kind.UNKNOWN, "the backend completed " + call + " without a result", null);
+    static LockBackendException emptyReply(String lockName, String call) {
+        return unknown(lockName, "the backend completed " + call + " without a result", null);
+    }
+
+    static LockBackendException noReply(String lockName, Duration within, boolean hasReplied) {
+        String hint = hasReplied ? "" : "; it has never answered and may still be connecting, see LockClient.connect";
+        return unknown(lockName, "no answer from the backend within " + Durations.text(within) + hint, null);
+    }
+
+    static LockBackendException lateGrant(String lockName) {
+        return unknown(lockName, "the grant arrived too late and is no longer valid; releasing it", null);
+    }
+
+    static LockBackendException unconfirmedRelease(String lockName, Duration within) {
+        String message = "release not confirmed within " + Durations.text(within)
+                + "; the lock expires after its lease time at the latest";
+        return unknown(lockName, message, null);
+    }
+
+    private static LockBackendException unknown(String lockName, String message, @Nullable Throwable cause) {
+        return new LockBackendException(lockName, Kind.UNKNOWN, message, cause);
     }
 }

@@ -1,8 +1,7 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.Lease;
-import io.reactivelock.LeaseLoss;
-import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
@@ -10,148 +9,167 @@ import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNotes;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The scoped form, built on the manual one. */
+/** The entry to the engine: checks each request, picks its session, and closes all parts of the client. */
 public final class DefaultLockClient implements LockClient {
-    private static final Logger LOG = Loggers.getLogger(LockClient.class);
+    private static final Logger LOG = Loggers.getLogger(DefaultLockClient.class);
 
-    private final LockEngine engine;
-    private final RepeatedWarning unreleased;
+    /** The lock name in the error of a call that concerns no lock. */
+    private static final String NO_LOCK = "";
+
+    final ClientRuntime runtime;
+    final BackendSession lockSession;
+    private final @Nullable BackendSession permitSession;
+    private final LockBackend backend;
+    private final LeaseTimes leaseTimes;
+    private final ScopedWork scopedWork;
+    private final Sinks.Empty<Void> closed = Sinks.empty();
 
     public DefaultLockClient(LockBackend backend, LockClientOptions options) {
-        this(new LockEngine(Objects.requireNonNull(backend, "backend"), Objects.requireNonNull(options, "options")));
+        this(backend, options, new HolderSource(), DefaultLockClient::random);
     }
 
-    DefaultLockClient(LockEngine engine) {
-        this.engine = engine;
-        unreleased = new RepeatedWarning(
-                LOG, "The work is done, but its lock could not be released", engine.runtime.clock()::nanos);
+    DefaultLockClient(LockBackend backend, LockClientOptions options, HolderSource holders, LongUnaryOperator random) {
+        this.backend = Objects.requireNonNull(backend, "backend");
+        leaseTimes = backend.leaseTimes();
+        runtime = new ClientRuntime(Objects.requireNonNull(options, "options"), holders, random);
+        lockSession = new BackendSession(backend, runtime);
+        LockBackend permits = backend.permits().orElse(null);
+        permitSession = permits == null ? null : new BackendSession(permits, runtime);
+        scopedWork = new ScopedWork(runtime.clock);
     }
 
-    @Override
-    public Mono<Lease> tryAcquire(LockRequest request) {
-        return engine.tryAcquire(checked(request));
+    private static long random(long bound) {
+        return ThreadLocalRandom.current().nextLong(bound);
     }
 
     @Override
     public Mono<Lease> acquire(LockRequest request) {
-        return engine.acquire(checked(request));
+        return new MonoAcquire(sessionFor(request), checked(request), false);
+    }
+
+    @Override
+    public Mono<Lease> tryAcquire(LockRequest request) {
+        return new MonoAcquire(sessionFor(request), checked(request), true);
+    }
+
+    private BackendSession sessionFor(LockRequest request) {
+        if (request.permits().isEmpty()) {
+            return lockSession;
+        }
+        if (permitSession == null) {
+            throw new IllegalStateException("the backend of this client supports only locks, no permits");
+        }
+        return permitSession;
+    }
+
+    /** Rejects a lease time that the backend cannot keep, at call time. (A10) */
+    private LockRequest checked(LockRequest request) {
+        if (!leaseTimes.contain(request.leaseTime())) {
+            throw new IllegalArgumentException("the lease time with this backend must be between "
+                    + Durations.text(leaseTimes.shortest()) + " and " + Durations.text(leaseTimes.longest())
+                    + ", but was " + Durations.text(request.leaseTime()));
+        }
+        return request;
     }
 
     @Override
     public <T> Mono<T> withLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-        Objects.requireNonNull(work, "work");
-        return under(acquire(request), work);
+        return scopedWork.one(acquire(request), work);
     }
 
     @Override
     public <T> Mono<T> tryWithLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-        Objects.requireNonNull(work, "work");
-        return under(tryAcquire(request), work);
-    }
-
-    private <T> Mono<T> under(Mono<Lease> acquire, Function<? super Lease, ? extends Mono<? extends T>> work) {
-        return acquire.flatMap(lease -> {
-            Mono<T> body = ForeignCode.<T>mono(() -> work.apply(lease))
-                    .takeUntilOther(loss(lease))
-                    .map(Optional::of)
-                    .defaultIfEmpty(Optional.empty())
-                    .flatMap(value -> checkValid(lease).then(Mono.justOrEmpty(value)));
-            return Mono.usingWhen(Mono.just(lease), held -> body, this::releaseQuietly)
-                    .contextWrite(context -> LeaseContext.put(context, lease));
-        });
+        return scopedWork.one(tryAcquire(request), work);
     }
 
     @Override
     public <T> Flux<T> withLockMany(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-        Objects.requireNonNull(work, "work");
-        return manyUnder(acquire(request), work);
+        return scopedWork.many(acquire(request), work);
     }
 
     @Override
     public <T> Flux<T> tryWithLockMany(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-        Objects.requireNonNull(work, "work");
-        return manyUnder(tryAcquire(request), work);
-    }
-
-    private <T> Flux<T> manyUnder(Mono<Lease> acquire, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-        return acquire.flatMapMany(lease -> {
-            Flux<T> body = ForeignCode.<T>flux(() -> work.apply(lease))
-                    .takeUntilOther(loss(lease))
-                    .concatWith(checkValid(lease).then(Mono.empty()));
-            return Flux.usingWhen(Mono.just(lease), held -> body, this::releaseQuietly)
-                    .contextWrite(context -> LeaseContext.put(context, lease));
-        });
+        return scopedWork.many(tryAcquire(request), work);
     }
 
     @Override
     public Optional<LockNotes> notes() {
-        return engine.notes();
+        return backend.notes();
     }
 
     @Override
     public LockClientOptions options() {
-        return engine.runtime.options();
+        return runtime.options;
     }
 
     @Override
     public Mono<Void> connect() {
-        return engine.connect();
+        return lockSession.connect().onErrorMap(e -> BackendErrors.of(NO_LOCK, e));
     }
 
     @Override
     public Mono<Void> ping(Duration within) {
-        return engine.ping(Durations.require("ping timeout", within, Duration.ofMillis(1)));
+        Durations.require("ping timeout", within, Duration.ofMillis(1));
+        Mono<Void> timeout = Mono.error(() -> new LockBackendException(
+                NO_LOCK,
+                LockBackendException.Kind.TRANSIENT,
+                "no answer from the backend within " + Durations.text(within),
+                null));
+        return ForeignCode.<Void>mono(backend::ping)
+                .timeout(within, timeout, runtime.scheduler)
+                .onErrorMap(e -> BackendErrors.of(NO_LOCK, e));
     }
 
     @Override
     public Mono<Void> close() {
-        return engine.close();
-    }
-
-    /** What the backend does not know, and a lease time that it cannot keep, fail at call time. (A10) */
-    private LockRequest checked(LockRequest request) {
-        if (!engine.knows(request)) {
-            throw new IllegalStateException("the backend of this client supports only locks, no permits");
-        }
-        LeaseTimes times = engine.leaseTimes();
-        if (!times.contain(request.leaseTime())) {
-            throw new IllegalArgumentException("the lease time with this backend must be between "
-                    + Durations.text(times.shortest()) + " and " + Durations.text(times.longest()) + ", but was "
-                    + Durations.text(request.leaseTime()));
-        }
-        return request;
-    }
-
-    /**
-     * Ends the work by a value, since {@code takeUntilOther} cancels its source for a value only, not for an error; and never
-     * without one, for work may go on after it released the lease itself. What it means is for {@link #checkValid}.
-     */
-    private static Mono<LeaseLoss> loss(Lease lease) {
-        return lease.lost().switchIfEmpty(Mono.never());
-    }
-
-    /** Work that ended after validity did is lost work, noticed or not. */
-    private static Mono<Void> checkValid(Lease lease) {
-        return Mono.defer(() -> lease.isValid()
-                ? Mono.empty()
-                : lease.lost().flatMap(loss -> Mono.error(new LeaseLostException(loss))));
-    }
-
-    private Mono<Boolean> releaseQuietly(Lease lease) {
-        return lease.release().onErrorResume(e -> {
-            unreleased.tell(e);
-            return Mono.empty();
+        return Mono.defer(() -> {
+            if (runtime.startClosing()) {
+                shutDown();
+            }
+            return ForeignCode.guardSubscribers(closed.asMono(), "A subscriber of close() threw an exception");
         });
+    }
+
+    private void shutDown() {
+        List<BackendSession> sessions =
+                permitSession == null ? List.of(lockSession) : List.of(lockSession, permitSession);
+        sessions.forEach(session -> session.locks.refreshAll());
+        Runnable unsubscribe = () -> sessions.forEach(session -> session.signals.close());
+        stage("Some releases were not confirmed before closing", runtime.pendingWork::whenIdle)
+                .then(stage("Could not unsubscribe from the backend", () -> Mono.fromRunnable(unsubscribe)))
+                .then(stage("Could not close the backend", backend::close))
+                // The timer's thread would interrupt itself, so a signal thread stops it.
+                .doFinally(end -> runtime.signalThreads.run(this::stop))
+                .subscribe(nothing -> {}, e -> LOG.error("Could not close the client", e));
+    }
+
+    /** Limits one stage of closing by the timeout. The next stage follows even after a failure. (C7) */
+    private Mono<Void> stage(String warning, Supplier<Mono<Void>> stage) {
+        return ForeignCode.<Void>mono(stage)
+                .timeout(runtime.options.disposeTimeout(), runtime.scheduler)
+                .doOnError(e -> LOG.warn(warning, e))
+                .onErrorComplete();
+    }
+
+    private void stop() {
+        runtime.stop();
+        closed.tryEmitEmpty();
     }
 }

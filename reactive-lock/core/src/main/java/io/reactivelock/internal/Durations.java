@@ -4,23 +4,23 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Objects;
 
-/** The one place where durations are checked, turned into nanoseconds and written into messages. */
+/** Checks durations, converts them to nanoseconds, and formats them for messages. */
 public final class Durations {
-    /** Far below the overflow of nanoseconds in a long, so that sums of two need no check. */
+    /** The longest duration. Sums of a few such durations in nanoseconds cannot overflow. */
     public static final Duration MAX = Duration.ofDays(365);
 
     private Durations() {}
 
-    public static Duration require(String what, Duration value, Duration min) {
-        Objects.requireNonNull(value, what);
+    public static Duration require(String name, Duration value, Duration min) {
+        Objects.requireNonNull(value, name);
         if (value.compareTo(min) < 0 || value.compareTo(MAX) > 0) {
             String from = min.toNanos() == 1 ? "positive and at most " : "between " + text(min) + " and ";
-            throw new IllegalArgumentException(what + " must be " + from + text(MAX) + ", but was " + text(value));
+            throw new IllegalArgumentException(name + " must be " + from + text(MAX) + ", but was " + text(value));
         }
         return value;
     }
 
-    /** What a backend says may be any duration; beyond the longest it is the longest. */
+    /** Converts a duration that a backend reported, limited to {@link #MAX}. */
     public static long nanos(Duration value) {
         return value.compareTo(MAX) < 0 ? value.toNanos() : MAX.toNanos();
     }

@@ -9,15 +9,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Threads that nobody but one client fills. A few of them take the tasks in order. Where they are kept by code that blocks, so that
- * nothing was taken for a moment, one more begins, and so on: a task waits for no other, but for that moment. Those that are idle end.
- * (G6)
+ * The signal threads of one client. A few threads take the tasks in order. If blocking subscribers occupy all of them
+ * and no task starts for 10 ms, the pool grows by one thread. Idle threads end. (G6)
  */
 final class ElasticThreads implements Executor {
     private static final int USUAL = Math.max(2, Runtime.getRuntime().availableProcessors());
     private static final int MAX = 1_000;
     private static final long IDLE_SECONDS = 10;
-    private static final long MOMENT_MILLIS = 10;
+    private static final long STALL_MILLIS = 10;
 
     private static final AtomicInteger THREADS = new AtomicInteger();
 
@@ -27,11 +26,11 @@ final class ElasticThreads implements Executor {
     private final ThreadPoolExecutor threads;
 
     /**
-     * @param timer a thread on which no foreign code runs
+     * @param timer a scheduler that runs no foreign code
      */
     ElasticThreads(Scheduler timer) {
         this.timer = timer;
-        // a queue without a lock, for those who put a task in must not wait for each other
+        // The queue has no lock, so event loops that submit tasks never wait for each other.
         threads = new ThreadPoolExecutor(
                 USUAL, MAX, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedTransferQueue<>(), ElasticThreads::thread);
         threads.allowCoreThreadTimeOut(true);
@@ -57,14 +56,14 @@ final class ElasticThreads implements Executor {
     private void watch() {
         if (watching.compareAndSet(false, true)) {
             int before = taken.get();
-            Runnable look = () -> look(before);
-            if (ForeignCode.thrownBy(() -> timer.schedule(look, MOMENT_MILLIS, TimeUnit.MILLISECONDS)) != null) {
-                watching.set(false); // the client is at its end, and so are these threads
+            Runnable check = () -> checkProgress(before);
+            if (ForeignCode.thrownBy(() -> timer.schedule(check, STALL_MILLIS, TimeUnit.MILLISECONDS)) != null) {
+                watching.set(false); // the client has closed
             }
         }
     }
 
-    private void look(int before) {
+    private void checkProgress(int before) {
         watching.set(false);
         if (threads.getQueue().isEmpty()) {
             threads.setCorePoolSize(USUAL);
@@ -77,7 +76,7 @@ final class ElasticThreads implements Executor {
         watch();
     }
 
-    /** Takes no more; what is under way goes on. */
+    /** Rejects new tasks. Submitted tasks still run. */
     void close() {
         threads.shutdown();
     }

@@ -13,26 +13,25 @@ import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
- * The one boundary around code that is not the engine's: subscribers, the user's work, the backend's driver, schedulers, observers.
- * Whatever it throws ends here, an {@code Error} as well, for Reactor lets those through every operator: what is to be done for one
- * lock must not keep the locks of all others from being served. Whether an {@code OutOfMemoryError} ends the process is for the JVM's
- * options to say. (G8)
+ * The boundary around code that is not the engine's: subscribers, the user's work, drivers, schedulers and observers.
+ * It catches every {@code Throwable}, because Reactor's operators let an {@code Error} pass, and a failure for one lock
+ * must not stop the others. The JVM's options decide whether an {@code OutOfMemoryError} ends the process. (G8)
  */
 final class ForeignCode {
     private static final Logger LOG = Loggers.getLogger(ForeignCode.class);
 
     private ForeignCode() {}
 
-    /** Calls it, and logs what it throws. */
-    static void run(String what, Runnable call) {
+    /** Runs the call, and logs its exception with the message. */
+    static void run(String message, Runnable call) {
         Throwable thrown = thrownBy(call);
         if (thrown != null) {
-            log(what, thrown);
+            log(message, thrown);
         }
     }
 
-    /** Calls it, and returns what it throws. */
-    @SuppressWarnings("CatchingUnchecked") // all of it, on purpose
+    /** Runs the call, and returns its exception or null. */
+    @SuppressWarnings("CatchingUnchecked") // catching everything is the purpose
     static @Nullable Throwable thrownBy(Runnable call) {
         try {
             call.run();
@@ -42,12 +41,12 @@ final class ForeignCode {
         }
     }
 
-    static void log(String what, Throwable thrown) {
-        LOG.error(what, thrown);
+    static void log(String message, Throwable thrown) {
+        LOG.error(message, thrown);
     }
 
-    /** Subscribes to what the call returns. What it throws, at once or when its result is subscribed to, is an error. */
-    @SuppressWarnings("CatchingUnchecked") // all of it, on purpose
+    /** Subscribes to the call's result. An exception of the call or of the subscription becomes an error signal. */
+    @SuppressWarnings("CatchingUnchecked") // catching everything is the purpose
     static <T> void subscribe(Supplier<? extends Publisher<? extends T>> call, CoreSubscriber<? super T> actual) {
         try {
             call.get().subscribe(actual);
@@ -56,7 +55,7 @@ final class ForeignCode {
         }
     }
 
-    /** The same for who subscribes later. */
+    /** Returns a {@code Mono} that calls {@link #subscribe} for each subscriber. */
     static <T> Mono<T> mono(Supplier<? extends Publisher<? extends T>> call) {
         return new Mono<T>() {
             @Override
@@ -66,7 +65,7 @@ final class ForeignCode {
         };
     }
 
-    /** The same for many values. */
+    /** Returns a {@code Flux} that calls {@link #subscribe} for each subscriber. */
     static <T> Flux<T> flux(Supplier<? extends Publisher<? extends T>> call) {
         return new Flux<T>() {
             @Override
@@ -76,17 +75,17 @@ final class ForeignCode {
         };
     }
 
-    /** Signals of the engine to subscribers whom it does not know: one that throws does not keep the others from being told. */
-    static <T> Mono<T> told(Mono<T> signal, String what) {
+    /** Wraps a shared signal, so that a subscriber that throws does not keep it from the others. */
+    static <T> Mono<T> guardSubscribers(Mono<T> signal, String message) {
         return new Mono<T>() {
             @Override
             public void subscribe(CoreSubscriber<? super T> actual) {
-                signal.subscribe(new Told<>(actual, what));
+                signal.subscribe(new GuardedSubscriber<>(actual, message));
             }
         };
     }
 
-    private record Told<T>(CoreSubscriber<? super T> actual, String what) implements CoreSubscriber<T> {
+    private record GuardedSubscriber<T>(CoreSubscriber<? super T> actual, String message) implements CoreSubscriber<T> {
         @Override
         public void onSubscribe(Subscription subscription) {
             actual.onSubscribe(subscription);
@@ -94,17 +93,17 @@ final class ForeignCode {
 
         @Override
         public void onNext(T value) {
-            run(what, () -> actual.onNext(value));
+            run(message, () -> actual.onNext(value));
         }
 
         @Override
         public void onError(Throwable error) {
-            run(what, () -> actual.onError(error));
+            run(message, () -> actual.onError(error));
         }
 
         @Override
         public void onComplete() {
-            run(what, actual::onComplete);
+            run(message, actual::onComplete);
         }
 
         @Override

@@ -6,10 +6,9 @@ import java.security.SecureRandom;
 import java.util.function.Consumer;
 
 /**
- * New holders, each of new random bytes. No state of ours goes from one to the next: a process may be cloned at any moment, with every
- * generator in it (a restored snapshot, a copied machine), and two clones that drew the same holders would take each other's grants for
- * their own. The JDK's secure generator mixes what the operating system draws into every answer. On Linux that is a read of a device that
- * never waits, and is not taken for blocking. (G3)
+ * Creates holders from new random bytes. It keeps no state, because a snapshot can clone a process at any moment, and
+ * two clones with the same holders would mistake each other's grants for their own. The JDK's secure generator mixes
+ * bytes of the operating system into every result. On Linux it reads a device that never blocks. (G3)
  */
 final class HolderSource {
     private static final int BYTES = 2 * Long.BYTES;

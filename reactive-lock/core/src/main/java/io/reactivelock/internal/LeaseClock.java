@@ -4,18 +4,34 @@ import java.util.concurrent.TimeUnit;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Both clocks of the client, read from the one scheduler that also drives the timer.
+ * The monotonic clock and the wall clock of a client, both read from the scheduler that runs its timer.
  *
- * <p>A scheduler's time in a unit finer than milliseconds is monotonic; in milliseconds it is the wall clock. The monotonic clock
- * stands still while the machine is suspended (Linux), the wall clock does not: so the wall clock may only end a lease, never
- * lengthen one. (B10, B11)
+ * <p>A scheduler's time is monotonic in nanoseconds, and the wall clock in milliseconds. On Linux the monotonic clock
+ * stops while the machine is suspended, and the wall clock continues. The wall clock may therefore end a lease, but
+ * never lengthen one. (B10, B11)
+ *
+ * <p>A thread can be preempted between reading the two clocks. Both orders of reading are chosen so that a preemption
+ * can hide a short suspension, but never invents one.
  */
 final class LeaseClock {
-    private static final long HIDES_AT_MOST_NANOS = 1_000_000;
+    private static final long MAX_PREEMPTION_NANOS = 1_000_000;
     private static final int MAX_READS = 3;
 
     private final Scheduler scheduler;
     private final boolean suspendDetection;
+
+    /**
+     * A moment on both clocks.
+     *
+     * @param nanos the monotonic clock
+     * @param wallAhead the wall clock minus the monotonic clock; zero without suspend detection
+     */
+    record Timestamp(long nanos, long wallAhead) {
+        /** Returns whether the wall clock has gained more than the margin between this moment and a later reading. */
+        boolean precedesSuspension(long laterWallAhead, long marginNanos) {
+            return laterWallAhead - wallAhead > marginNanos;
+        }
+    }
 
     LeaseClock(Scheduler scheduler, boolean suspendDetection) {
         this.scheduler = scheduler;
@@ -26,11 +42,7 @@ final class LeaseClock {
         return scheduler.now(TimeUnit.NANOSECONDS);
     }
 
-    /**
-     * Taken before a request is sent: validity counts from here, whenever the reply is read. (A5) The wall clock is read second, so
-     * that a thread that is preempted in between finds the wall clock further ahead than it is: that hides a suspension as long as
-     * the preemption, and makes none up. Where it hides more than a little, the clocks are read again.
-     */
+    /** Returns the start of a request's validity. Reads the wall clock last, and again after a long preemption. (A5) */
     Timestamp timestamp() {
         long first = nanos();
         if (!suspendDetection) {
@@ -40,34 +52,21 @@ final class LeaseClock {
         for (int reads = 1; ; reads++) {
             long wall = wall();
             long after = nanos();
-            if (after - nanos <= HIDES_AT_MOST_NANOS || reads == MAX_READS) {
+            if (after - nanos <= MAX_PREEMPTION_NANOS || reads == MAX_READS) {
                 return new Timestamp(first, wall - nanos);
             }
             nanos = after;
         }
     }
 
-    /**
-     * Whether the wall clock has run ahead of the monotonic one since then by more than the margin. Here the wall clock is read first,
-     * so that a preemption in between hides, too.
-     */
-    boolean suspendedSince(Timestamp earlier, long marginNanos) {
-        if (!suspendDetection) {
-            return false;
-        }
-        long wall = wall();
-        return wall - nanos() - earlier.wallAhead > marginNanos;
+    /** Returns the time to compare with an earlier {@link #timestamp}. Reads the wall clock first. */
+    Timestamp read() {
+        long wall = suspendDetection ? wall() : 0;
+        long nanos = nanos();
+        return new Timestamp(nanos, suspendDetection ? wall - nanos : 0);
     }
 
     private long wall() {
         return TimeUnit.MILLISECONDS.toNanos(scheduler.now(TimeUnit.MILLISECONDS));
     }
-
-    /**
-     * A moment on both clocks.
-     *
-     * @param nanos the monotonic clock
-     * @param wallAhead the wall clock less the monotonic one, at that moment or a little later
-     */
-    record Timestamp(long nanos, long wallAhead) {}
 }

@@ -5,23 +5,23 @@ import java.util.Optional;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
-/** The one place that says where leases stand in the Reactor Context: the innermost, and the one of each lock name. */
+/** The keys of leases in the Reactor Context: one for the innermost lease, and one per lock name. */
 public final class LeaseContext {
     private record Key(String name) {}
 
     private LeaseContext() {}
 
-    /** The context with this lease in it, as the innermost and under its name. */
+    /** Adds the lease as the innermost, and under its lock name. */
     public static Context put(Context context, Lease lease) {
         return context.put(Lease.class, lease).put(new Key(lease.name()), lease);
     }
 
-    /** The innermost lease around the subscriber. */
+    /** Returns the innermost lease around the subscriber. */
     public static Optional<Lease> innermost(ContextView context) {
         return context.getOrEmpty(Lease.class);
     }
 
-    /** The lease of one lock name, also where locks are nested. */
+    /** Returns the lease of one lock name, even if locks are nested. */
     public static Optional<Lease> named(ContextView context, String name) {
         return context.getOrEmpty(new Key(name));
     }

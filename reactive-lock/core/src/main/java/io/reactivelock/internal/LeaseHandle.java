@@ -9,19 +9,14 @@ import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 
 /**
- * What an acquire hands out of a lease. The client itself keeps only the {@link DefaultLease} behind it, so that a lease that nobody can
- * reach any more, and so nobody will release, is found and is not renewed for ever. (C9)
+ * The user's reference to a lease. The engine holds only the {@link NamedLease} strongly, so it notices when the handle
+ * becomes unreachable, and stops renewing a lease that can never be released. (C9)
  */
 final class LeaseHandle implements Lease {
-    private final DefaultLease lease;
+    final NamedLease lease;
 
-    LeaseHandle(DefaultLease lease) {
+    LeaseHandle(NamedLease lease) {
         this.lease = lease;
-    }
-
-    /** What the client has of it. */
-    DefaultLease granted() {
-        return lease;
     }
 
     @Override
@@ -64,7 +59,7 @@ final class LeaseHandle implements Lease {
         return lease.lost();
     }
 
-    /** Keeps this handle reachable for as long as somebody may still subscribe. */
+    /** Returns an inner class, which keeps this handle reachable while a subscription is still possible. */
     @Override
     public Mono<Boolean> release() {
         return new Mono<Boolean>() {

@@ -2,27 +2,24 @@ package io.reactivelock.internal;
 
 import io.reactivelock.LockRequest;
 import java.time.Duration;
-import java.util.Optional;
 
-/** What a request asks for, in nanoseconds. */
+/** The times of a request in nanoseconds. */
 final class LeaseTerms {
     private LeaseTerms() {}
 
-    /** How long a grant or a renewal is valid from before it was sent. */
+    /** Returns how long a grant or a renewal is valid, counted from before its request. (A5) */
     static long validityNanos(LockRequest request) {
         return request.leaseTime().toNanos() - request.driftMargin().toNanos();
     }
 
-    /** The same for a lease that the backend keeps for so long: no longer than that. */
+    /** Returns the validity if the backend keeps the lock for the given time, which may be shorter. (B1) */
     static long validityNanos(LockRequest request, Duration kept) {
-        return Math.min(
-                validityNanos(request),
-                Durations.nanos(kept) - request.driftMargin().toNanos());
+        return Math.min(request.leaseTime().toNanos(), Durations.nanos(kept))
+                - request.driftMargin().toNanos();
     }
 
-    /** Zero where the lease is not renewed. */
+    /** Returns zero for a lease without renewal. */
     static long renewalIntervalNanos(LockRequest request) {
-        Optional<Duration> interval = request.renewalInterval();
-        return interval.isPresent() ? interval.get().toNanos() : 0;
+        return request.renewalInterval().orElse(Duration.ZERO).toNanos();
     }
 }

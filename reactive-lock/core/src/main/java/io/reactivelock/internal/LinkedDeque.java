@@ -4,82 +4,66 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Elements in the order in which they came, linked through themselves, so that one in the middle leaves in one step. Not thread-safe. */
-final class LinkedDeque<E extends LinkedDeque.Linked<E>> {
-    private @Nullable E first;
-    private @Nullable E last;
+/** A queue from which any element can be removed in constant time, by its node. Not thread-safe. */
+final class LinkedDeque<E> {
+    private @Nullable Node<E> first;
+    private @Nullable Node<E> last;
     private int size;
 
-    /** What an element keeps for the deque that it stands in. */
-    interface Linked<E> {
-        @Nullable
-        E previous();
+    static final class Node<E> {
+        private final E element;
+        private @Nullable Node<E> previous;
+        private @Nullable Node<E> next;
 
-        void previous(@Nullable E element);
-
-        @Nullable
-        E next();
-
-        void next(@Nullable E element);
-
-        boolean isLinked();
-
-        void linked(boolean value);
+        private Node(E element) {
+            this.element = element;
+        }
     }
 
-    void add(E element) {
-        E before = last;
-        element.previous(before);
-        element.linked(true);
-        if (before == null) {
-            first = element;
+    Node<E> add(E element) {
+        Node<E> node = new Node<>(element);
+        node.previous = last;
+        if (last == null) {
+            first = node;
         } else {
-            before.next(element);
+            last.next = node;
         }
-        last = element;
+        last = node;
         size++;
+        return node;
     }
 
-    /** Does nothing where it is not in here. */
-    void remove(E element) {
-        if (!element.isLinked()) {
-            return;
-        }
-        E before = element.previous();
-        E after = element.next();
-        if (before == null) {
-            first = after;
+    /** Removes a node, which must be in this queue. */
+    void remove(Node<E> node) {
+        if (node.previous == null) {
+            first = node.next;
         } else {
-            before.next(after);
+            node.previous.next = node.next;
         }
-        if (after == null) {
-            last = before;
+        if (node.next == null) {
+            last = node.previous;
         } else {
-            after.previous(before);
+            node.next.previous = node.previous;
         }
-        element.previous(null);
-        element.next(null);
-        element.linked(false);
+        // A removed node in an old heap generation must not keep its young neighbours alive.
+        node.previous = null;
+        node.next = null;
         size--;
     }
 
     @Nullable
     E first() {
-        return first;
+        return first == null ? null : first.element;
     }
 
     int size() {
         return size;
     }
 
-    boolean isEmpty() {
-        return size == 0;
-    }
-
     List<E> copy() {
         List<E> all = new ArrayList<>(size);
-        for (E each = first; each != null; each = each.next()) {
-            all.add(each);
+        for (Node<E> node = first; node != null; node = node.next) {
+            all.add(node.element);
         }
         return all;
     }

@@ -2,7 +2,7 @@ package io.reactivelock.internal;
 
 import java.util.Objects;
 
-/** The one place that says what a lock name is. */
+/** The rules for lock names. */
 public final class LockName {
     static final int MAX_BYTES = 512;
 
@@ -28,7 +28,7 @@ public final class LockName {
         return name;
     }
 
-    /** Refuses an unpaired surrogate: {@code String.getBytes} would replace it, and two names would share a lock. */
+    /** Rejects an unpaired surrogate: {@code String.getBytes} would replace it, and two names would share a lock. */
     private static int utf8Length(String name) {
         int bytes = 0;
         for (int i = 0; i < name.length(); i++) {
@@ -39,7 +39,7 @@ public final class LockName {
                 bytes += 2;
             } else if (point >= Character.MIN_SUPPLEMENTARY_CODE_POINT) {
                 bytes += 4;
-                i++; // it has two characters
+                i++; // skips the low surrogate
             } else if (Character.isSurrogate((char) point)) {
                 throw new IllegalArgumentException(
                         "a lock name must be valid Unicode, but had an unpaired surrogate at index " + i);

@@ -9,13 +9,13 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 
 /**
- * Tells any number of subscribers how one lease ended: by a loss, or empty by a release. Each comes and goes in constant time, as those
- * of a leader's lease do, under which every request subscribes.
+ * The signal behind {@code Lease.lost()}: the loss, or an empty completion after a release. Subscribing and cancelling
+ * take constant time, because every request of a service may subscribe to its leader's lease. Reactor's sinks copy an
+ * array for each.
  */
 final class LossSignal extends Mono<LeaseLoss> {
-    /** Guarded by this, as the next two. Null while nobody has subscribed. */
+    // Guarded by this. The list is created for the first subscriber.
     private @Nullable LinkedDeque<Listener> listeners;
-
     private boolean ended;
     private @Nullable LeaseLoss loss;
 
@@ -40,23 +40,23 @@ final class LossSignal extends Mono<LeaseLoss> {
             listeners = new LinkedDeque<>();
         }
         if (!listener.isOver()) {
-            listeners.add(listener);
+            listener.node = listeners.add(listener);
         }
         return true;
     }
 
     private synchronized void remove(Listener listener) {
-        if (listeners != null) {
-            listeners.remove(listener);
+        if (listeners != null && listener.node != null) {
+            listeners.remove(listener.node);
         }
     }
 
-    /** The lease was released. */
+    /** Signals a release. */
     void complete() {
         end(null);
     }
 
-    /** The lease was lost. */
+    /** Signals a loss. */
     void emit(LeaseLoss value) {
         end(value);
     }
@@ -74,10 +74,10 @@ final class LossSignal extends Mono<LeaseLoss> {
         }
     }
 
-    private static final class Listener implements Subscription, LinkedDeque.Linked<Listener> {
+    private static final class Listener implements Subscription {
         private static final int IDLE = 0;
         private static final int REQUESTED = 1;
-        /** The loss waits to be requested. */
+        /** The loss has arrived, but the subscriber has not requested it. */
         private static final int LOST = 2;
 
         private static final int OVER = 3;
@@ -89,11 +89,8 @@ final class LossSignal extends Mono<LeaseLoss> {
         private volatile int state = IDLE;
         private volatile @Nullable LeaseLoss loss;
 
-        /** Guarded by the signal, as the next two. */
-        private @Nullable Listener previous;
-
-        private @Nullable Listener next;
-        private boolean linked;
+        /** Guarded by the signal. */
+        private LinkedDeque.@Nullable Node<Listener> node;
 
         Listener(LossSignal signal, CoreSubscriber<? super LeaseLoss> actual) {
             this.signal = signal;
@@ -107,13 +104,13 @@ final class LossSignal extends Mono<LeaseLoss> {
         void end(@Nullable LeaseLoss value) {
             if (value == null) {
                 if (STATE.getAndSet(this, OVER) != OVER) {
-                    tell(actual::onComplete);
+                    guarded(actual::onComplete);
                 }
                 return;
             }
             loss = value;
             if (!STATE.compareAndSet(this, IDLE, LOST) && STATE.compareAndSet(this, REQUESTED, OVER)) {
-                tell(value);
+                emit(value);
             }
         }
 
@@ -124,7 +121,7 @@ final class LossSignal extends Mono<LeaseLoss> {
             }
             LeaseLoss value = loss;
             if (value != null && STATE.compareAndSet(this, LOST, OVER)) {
-                tell(value);
+                emit(value);
             }
         }
 
@@ -135,45 +132,15 @@ final class LossSignal extends Mono<LeaseLoss> {
             }
         }
 
-        private void tell(LeaseLoss value) {
-            tell(() -> {
+        private void emit(LeaseLoss value) {
+            guarded(() -> {
                 actual.onNext(value);
                 actual.onComplete();
             });
         }
 
-        private static void tell(Runnable end) {
+        private static void guarded(Runnable end) {
             ForeignCode.run("A subscriber of Lease.lost() threw an exception", end);
-        }
-
-        @Override
-        public @Nullable Listener previous() {
-            return previous;
-        }
-
-        @Override
-        public void previous(@Nullable Listener element) {
-            previous = element;
-        }
-
-        @Override
-        public @Nullable Listener next() {
-            return next;
-        }
-
-        @Override
-        public void next(@Nullable Listener element) {
-            next = element;
-        }
-
-        @Override
-        public boolean isLinked() {
-            return linked;
-        }
-
-        @Override
-        public void linked(boolean value) {
-            linked = value;
         }
     }
 }

@@ -10,11 +10,13 @@ import io.reactivelock.LockObserver.RenewalRound;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the observer, whatever it throws. Costs a look at one field where there is none. */
+/** Calls the observer and catches its exceptions. Without an observer, an event costs one null check. */
 final class Observation {
     private final @Nullable LockObserver observer;
+    private final LeaseClock clock;
 
-    Observation(LockObserver observer) {
+    Observation(LockObserver observer, LeaseClock clock) {
+        this.clock = clock;
         this.observer = observer == LockObserver.NONE ? null : observer;
     }
 
@@ -24,53 +26,53 @@ final class Observation {
 
     void started(Acquire acquire) {
         if (observer != null) {
-            tell(() -> observer.acquireStarted(acquire));
+            guarded(() -> observer.acquireStarted(acquire));
         }
     }
 
     void queued(Acquire acquire) {
         if (observer != null) {
-            tell(() -> observer.acquireQueued(acquire));
+            guarded(() -> observer.acquireQueued(acquire));
         }
     }
 
     void granted(Acquire acquire, Lease lease, GrantPath path) {
         if (observer != null) {
-            tell(() -> observer.acquireGranted(acquire, lease, path));
+            guarded(() -> observer.acquireGranted(acquire, lease, path));
         }
     }
 
     void ended(Acquire acquire, AcquireEnd end, @Nullable Throwable error) {
         if (observer != null) {
-            tell(() -> observer.acquireEnded(acquire, end, error));
+            guarded(() -> observer.acquireEnded(acquire, end, error));
         }
     }
 
-    void released(Lease lease, long heldNanos) {
+    void released(Lease lease, long heldSince) {
         if (observer != null) {
-            tell(() -> observer.leaseReleased(lease, Duration.ofNanos(heldNanos)));
+            guarded(() -> observer.leaseReleased(lease, Duration.ofNanos(clock.nanos() - heldSince)));
         }
     }
 
-    void lost(Lease lease, LeaseLoss loss, long heldNanos) {
+    void lost(Lease lease, LeaseLoss loss, long heldSince) {
         if (observer != null) {
-            tell(() -> observer.leaseLost(lease, loss, Duration.ofNanos(heldNanos)));
+            guarded(() -> observer.leaseLost(lease, loss, Duration.ofNanos(clock.nanos() - heldSince)));
         }
     }
 
     void dropped(Lease lease) {
         if (observer != null) {
-            tell(() -> observer.leaseDropped(lease));
+            guarded(() -> observer.leaseDropped(lease));
         }
     }
 
     void renewed(RenewalRound round) {
         if (observer != null) {
-            tell(() -> observer.renewalRound(round));
+            guarded(() -> observer.renewalRound(round));
         }
     }
 
-    private static void tell(Runnable event) {
+    private static void guarded(Runnable event) {
         ForeignCode.run("A LockObserver threw an exception; the event is dropped", event);
     }
 }

@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** Counts what is still on its way in the background, so that a dispose can wait for it. */
+/** Counts the locks, attempts and releases that a closing client must wait for. (C7) */
 final class PendingWork {
     private final AtomicLong count = new AtomicLong();
     private final Sinks.Empty<Void> idle = Sinks.empty();
@@ -24,7 +24,7 @@ final class PendingWork {
         return count.get();
     }
 
-    /** Completes when nothing is on its way; to be asked once nothing new can begin but what is counted within something else. */
+    /** Completes when the count is zero. Work that continues in another task must enter again before it exits. */
     Mono<Void> whenIdle() {
         return Mono.defer(() -> {
             awaited = true;

@@ -1,80 +1,73 @@
 package io.reactivelock.internal;
 
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
- * Stands for all waiters of a client while they are silent: shows the backend that the client lives, and the client that it hears what
- * it is told. Where it does not, every waiter asks again. (F1)
+ * One heartbeat for all idle waiters of a client. It shows the backend that the client is alive, and its echo shows the
+ * client that signals arrive. If the echo is missing, every waiter asks again. (F1, F12)
  */
 final class QueueHeartbeat extends TimerEntry {
-    /** How much longer a waiter may be silent than without this. */
-    private static final int SILENCE = 30;
+    private static final Logger LOG = Loggers.getLogger(QueueHeartbeat.class);
 
-    /** So that a backend knows by when a client that it does not hear has died. */
-    private static final long LONGEST_INTERVAL = TimeUnit.SECONDS.toNanos(1);
+    /** Backends rely on this limit to recognise a dead client. */
+    private static final long MAX_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final EngineRuntime runtime;
+    private static final int BACK_OFFS_UNTIL_TIMEOUT = 10;
+
     private final Mono<Void> heartbeat;
-    private final WaitSignalDispatcher dispatcher;
+    private final BooleanSupplier hasWaiters;
+    private final Runnable wakeWaiters;
+    private final ClientRuntime runtime;
     private final AtomicBoolean scheduled = new AtomicBoolean();
-    private final AtomicBoolean unanswered = new AtomicBoolean();
+    private final AtomicBoolean pending = new AtomicBoolean();
+    private final AtomicBoolean heard = new AtomicBoolean(true);
 
-    /**
-     * @param heartbeat ends within a bounded time
-     */
-    QueueHeartbeat(EngineRuntime runtime, Mono<Void> heartbeat, WaitSignalDispatcher dispatcher) {
+    QueueHeartbeat(Mono<Void> heartbeat, BooleanSupplier hasWaiters, Runnable wakeWaiters, ClientRuntime runtime) {
+        this.heartbeat = ForeignCode.<Void>mono(() -> heartbeat)
+                .timeout(runtime.options.maxBackOff().multipliedBy(BACK_OFFS_UNTIL_TIMEOUT), runtime.scheduler);
+        this.hasWaiters = hasWaiters;
+        this.wakeWaiters = wakeWaiters;
         this.runtime = runtime;
-        this.heartbeat = heartbeat;
-        this.dispatcher = dispatcher;
     }
 
-    /** How soon a waiter asks again by itself. */
-    Duration checkInterval() {
-        return runtime.options().maxBackOff().multipliedBy(SILENCE);
-    }
-
-    /** Somebody waits. Goes on for as long as anybody does. */
+    /** Starts the heartbeats, which continue while the client has waiters. */
     void start() {
         if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
-            // twice within the longest back-off, so that what is lost with a connection is missed by its end
-            long interval = Math.min(runtime.options().maxBackOff().toNanos() / 2, LONGEST_INTERVAL);
-            runtime.timers().schedule(this, runtime.clock().nanos() + interval);
+            // Two heartbeats fit into the longest back-off, so a lost signal is noticed within that time.
+            long interval = Math.min(runtime.options.maxBackOff().toNanos() / 2, MAX_INTERVAL_NANOS);
+            runtime.timers.schedule(this, runtime.clock.nanos() + interval);
         }
+    }
+
+    void markHeard() {
+        heard.set(true);
     }
 
     @Override
     void onDue(long now) {
-        scheduled.set(false); // before the look: who comes behind it starts this again
-        if (dispatcher.hasWaiters()) {
+        scheduled.set(false); // first, so that a waiter that arrives after the check starts the heartbeats again
+        if (hasWaiters.getAsBoolean()) {
             start();
-            runtime.signals().run(this::send);
+            runtime.signalThreads.run(this::send);
         }
     }
 
-    /** One at a time: a server that is slow to answer is not asked by every waiter as well. */
+    /** Sends one heartbeat at a time, so that a slow server is not also asked by every waiter. */
     private void send() {
-        if (!unanswered.compareAndSet(false, true)) {
+        if (!pending.compareAndSet(false, true)) {
             return;
         }
-        boolean heard = dispatcher.hasHeard();
-        ForeignCode.mono(() -> heartbeat)
-                .doFinally(end -> unanswered.set(false))
-                .subscribe(nothing -> {}, e -> {}); // nothing is heard then, either
-        if (!heard) {
-            dispatcher.wakeAll();
+        boolean heardLast = heard.getAndSet(false);
+        heartbeat
+                .doFinally(end -> pending.set(false))
+                .subscribe(nothing -> {}, e -> LOG.debug("A heartbeat failed; the waiters will ask again", e));
+        if (!heardLast) {
+            wakeWaiters.run();
         }
-    }
-
-    @Override
-    void onDispose() {
-        // those who wait end themselves
-    }
-
-    @Override
-    void onClose() {
-        // as above
     }
 }

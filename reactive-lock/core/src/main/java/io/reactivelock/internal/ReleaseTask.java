@@ -1,73 +1,79 @@
 package io.reactivelock.internal;
 
+import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
+import io.reactivelock.LockRequest;
 import java.time.Duration;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /**
- * One release on its way: repeated after a transient failure until it is answered or the lease time is over, and never cancelled. Who
- * asked for it waits for the wait time at most. It can be repeated, for it frees nothing but its own holder's lock. (C1, C3, C8)
+ * One release, or the compensation of a grant or a queue entry that no caller owns. The request is repeated after
+ * transient failures until the lease time is over, and is never cancelled. Repeating is safe, because the request
+ * affects only its own holder. A caller waits for the result at most for its wait time. (C1, C3, C8)
+ *
+ * <p>The task outlives its {@link NamedLock}. Its monitor guards only its own retries.
  */
 final class ReleaseTask extends TimerEntry implements CoreSubscriber<Boolean> {
-    private final EngineRuntime runtime;
-    private final ReleaseGate gate;
-    private final String name;
-    private final Supplier<Mono<Boolean>> call;
-    private final Duration waitTime;
-    /** When the caller has waited for long enough. */
-    private final long answerBy;
+    private final BackendSession session;
+    private final LockRequest request;
+    private final Holder holder;
+    private final long keptUntil;
+    private final long createdAt;
 
-    /** When there is nothing left to release. */
-    private final long deadline;
+    /** The caller's result; null for a compensation. */
+    private final Sinks.@Nullable One<Boolean> result;
 
-    /** Gets one signal. */
-    private final Sinks.One<Boolean> result;
-
-    /** Guarded by this. */
+    // Guarded by this
     private int failures;
-
-    /** Guarded by this. When to send it again; the deadline while an answer is awaited. */
-    private long sendAt;
-
-    /** Guarded by this. The result is out, be it that there was none in time. */
-    private boolean told;
-
-    /** Guarded by this. */
+    private boolean retrying;
+    private long retryAt;
+    private boolean reported;
     private boolean done;
 
+    /** Counts the task as pending work at once, so that a closing client also waits for a task that has not started. */
     ReleaseTask(
-            EngineRuntime runtime,
-            ReleaseGate gate,
-            String name,
-            Supplier<Mono<Boolean>> call,
-            Sinks.One<Boolean> result,
-            Duration waitTime,
-            Duration leaseTime) {
-        this.runtime = runtime;
-        this.gate = gate;
-        this.name = name;
-        this.call = call;
+            BackendSession session,
+            LockRequest request,
+            Holder holder,
+            long keptUntil,
+            Sinks.@Nullable One<Boolean> result,
+            long now) {
+        this.session = session;
+        this.request = request;
+        this.holder = holder;
+        this.keptUntil = keptUntil;
         this.result = result;
-        this.waitTime = waitTime;
-        long now = runtime.clock().nanos();
-        answerBy = now + waitTime.toNanos();
-        deadline = now + Math.max(waitTime.toNanos(), leaseTime.toNanos());
-        sendAt = deadline;
+        createdAt = now;
+        session.runtime.pendingWork.enter();
     }
 
-    /** Sends the release. To be called once. */
+    static ReleaseTask compensation(
+            BackendSession session, LockRequest request, Holder holder, long keptUntil, long now) {
+        return new ReleaseTask(session, request, holder, keptUntil, null, now);
+    }
+
     void start() {
-        runtime.pending().enter();
-        gate.release(this::send);
+        if (session.renewals.isSending()) {
+            session.renewals.sendAfterRound(this::send);
+        } else {
+            send();
+        }
     }
 
     private void send() {
-        schedule();
-        ForeignCode.subscribe(call, this);
+        ForeignCode.subscribe(this::call, this);
+        updateTimer();
+    }
+
+    private Mono<Boolean> call() {
+        if (keptUntil - createdAt > 0 && keptUntil - session.runtime.clock.nanos() > 0) {
+            return session.expireAt(request.name(), holder, keptUntil);
+        }
+        return result == null ? session.leave(request.name(), holder) : session.release(request.name(), holder);
     }
 
     @Override
@@ -75,77 +81,51 @@ final class ReleaseTask extends TimerEntry implements CoreSubscriber<Boolean> {
         subscription.request(Long.MAX_VALUE);
     }
 
-    private synchronized void schedule() {
-        if (!done) {
-            long next = sendAt - deadline < 0 ? sendAt : deadline;
-            runtime.timers().schedule(this, told || next - answerBy < 0 ? next : answerBy);
-        }
-    }
-
     @Override
     public void onNext(Boolean freed) {
-        if (finish()) {
-            tell(() -> result.tryEmitValue(freed));
+        if (finish() && claimReport() && result != null) {
+            Sinks.One<Boolean> caller = result;
+            signalCaller(() -> caller.tryEmitValue(freed));
         }
     }
 
     @Override
     public void onComplete() {
         if (!isDone()) {
-            fail(BackendErrors.silent(name, "a release"));
+            fail(BackendErrors.emptyReply(request.name(), "a release"));
         }
-    }
-
-    private synchronized boolean isDone() {
-        return done;
     }
 
     @Override
-    public void onError(Throwable e) {
-        LockBackendException failure = BackendErrors.of(name, e);
-        long now = runtime.clock().nanos();
-        synchronized (this) {
-            if (done) {
-                return;
-            }
-            if (failure.isTransient()) {
-                sendAt = now + runtime.backOff().polling(failures++);
-                schedule();
-                return;
-            }
+    public void onError(Throwable error) {
+        LockBackendException failure = BackendErrors.of(request.name(), error);
+        if (failure.isTransient()) {
+            planRetry(session.runtime.clock.nanos());
+            updateTimer();
+        } else {
+            fail(failure);
         }
-        fail(failure);
     }
 
     @Override
     void onDue(long now) {
-        boolean over = now - deadline >= 0;
-        boolean again;
-        synchronized (this) {
-            if (done) {
-                return;
-            }
-            again = !over && now - sendAt >= 0;
-            if (again) {
-                sendAt = deadline;
-            }
-        }
-        // what follows may reach foreign code, which must not run on the timer thread (G6)
-        if (over) {
-            runtime.signals().run(this::giveUp);
-            return;
-        }
-        if (now - answerBy >= 0) {
-            runtime.signals().run(() -> tell(() -> result.tryEmitError(unconfirmed())));
-        }
-        if (again) {
-            runtime.signals().run(this::send);
-        }
+        session.runtime.signalThreads.run(() -> continueAt(now));
     }
 
-    @Override
-    void onDispose() {
-        // the close of the client waits for it
+    private void continueAt(long now) {
+        if (now - deadline() >= 0) {
+            giveUp();
+            return;
+        }
+        boolean callerTimedOut = now - callerDeadline() >= 0 && claimReport();
+        if (claimRetry(now)) {
+            send();
+        } else {
+            updateTimer();
+        }
+        if (callerTimedOut) {
+            report(unconfirmed());
+        }
     }
 
     @Override
@@ -153,46 +133,91 @@ final class ReleaseTask extends TimerEntry implements CoreSubscriber<Boolean> {
         giveUp();
     }
 
+    private Duration waitTime() {
+        return result == null ? request.leaseTime() : request.waitTime();
+    }
+
+    private long callerDeadline() {
+        return createdAt + waitTime().toNanos();
+    }
+
+    private long deadline() {
+        return createdAt + Math.max(waitTime().toNanos(), request.leaseTime().toNanos());
+    }
+
+    private void updateTimer() {
+        if (placeTimer()) {
+            session.runtime.timers.arm();
+        } else {
+            giveUp(); // the client has closed, so no timer would end the caller's wait
+        }
+    }
+
+    private synchronized boolean placeTimer() {
+        long next = reported ? deadline() : callerDeadline();
+        return done || session.runtime.timers.place(this, retrying && retryAt - next < 0 ? retryAt : next);
+    }
+
+    private synchronized void planRetry(long now) {
+        retrying = true;
+        retryAt = now + session.runtime.backOff.polling(failures++);
+    }
+
+    private synchronized boolean claimRetry(long now) {
+        boolean isDue = !done && retrying && now - retryAt >= 0;
+        retrying &= !isDue;
+        return isDue;
+    }
+
+    private synchronized boolean claimReport() {
+        boolean isFirst = !reported;
+        reported = true;
+        return isFirst;
+    }
+
+    private synchronized boolean claimEnd() {
+        boolean isFirst = !done;
+        done = true;
+        return isFirst;
+    }
+
+    private synchronized boolean isDone() {
+        return done;
+    }
+
+    private boolean finish() {
+        if (!claimEnd()) {
+            return false;
+        }
+        session.runtime.timers.cancel(this);
+        session.runtime.pendingWork.exit();
+        return true;
+    }
+
     private void giveUp() {
         fail(unconfirmed());
     }
 
-    private LockBackendException unconfirmed() {
-        return new LockBackendException(
-                name,
-                LockBackendException.Kind.UNKNOWN,
-                "release not confirmed within " + Durations.text(waitTime)
-                        + "; the lock expires after its lease time at the latest",
-                null);
-    }
-
     private void fail(LockBackendException failure) {
-        if (finish()) {
-            tell(() -> result.tryEmitError(failure));
+        if (finish() && claimReport()) {
+            report(failure);
         }
     }
 
-    /** Once. Afterwards the timer waits for the rest. */
-    private void tell(Runnable outcome) {
-        synchronized (this) {
-            if (told) {
-                return;
-            }
-            told = true;
+    private void report(LockBackendException failure) {
+        Sinks.One<Boolean> caller = result;
+        if (caller == null) {
+            session.failedCompensation.log(failure);
+        } else {
+            signalCaller(() -> caller.tryEmitError(failure));
         }
-        ForeignCode.run("A subscriber threw while handling the result of a release", outcome);
-        schedule();
     }
 
-    private boolean finish() {
-        synchronized (this) {
-            if (done) {
-                return false;
-            }
-            done = true;
-        }
-        runtime.timers().cancel(this);
-        runtime.pending().exit();
-        return true;
+    private static void signalCaller(Runnable signal) {
+        ForeignCode.run("A subscriber threw while handling the result of a release", signal);
+    }
+
+    private LockBackendException unconfirmed() {
+        return BackendErrors.unconfirmedRelease(request.name(), waitTime());
     }
 }

@@ -8,11 +8,13 @@ import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -20,155 +22,148 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /**
- * Renews leases together that are due together. Collects on the timer thread, where nothing else runs, and sends at the end of each
- * of its rounds. Of very many leases it sends so much that the backend stays free for other requests, and the rest a moment later: each
- * lease is looked at once. A lease that gets no answer comes back by its own timer.
+ * Sends the renewals that are due together in one round, on the timer's thread. Very many renewals are spread over
+ * several rounds, so that the backend stays free for other requests. A lock repeats an unanswered renewal itself.
  */
-final class RenewalBatcher {
+final class RenewalBatcher extends TimerEntry {
     private static final int MAX_PER_ROUND = 1_000;
-    private static final long NEXT_ROUND_NANOS = 10_000_000;
+    private static final long ROUND_GAP_NANOS = 10_000_000;
 
     private final LockBackend backend;
-    private final LeaseClock clock;
-    private final ReleaseGate gate;
-    private final Observation observation;
-    /** In the order in which they were due, each once. Used by the timer thread alone, as the next. */
-    private final Set<Renewable> due = new LinkedHashSet<>();
+    private final ClientRuntime runtime;
 
-    private final Set<Round> onTheirWay = ConcurrentHashMap.newKeySet();
+    /** Only the timer's thread uses this map. The timer is set exactly while it has entries. */
+    private final Map<Grant, NamedLock> waiting = new LinkedHashMap<>();
 
-    private final TimerEntry nextRound = new NextRound();
-    private long notBefore;
+    private final Set<Round> pendingRounds = ConcurrentHashMap.newKeySet();
+    private final Queue<Runnable> delayedReleases = new ConcurrentLinkedQueue<>();
+    private volatile boolean sending;
 
-    /** What is renewed: a lease. */
-    interface Renewable {
-        /** Whether it has neither been released nor lost, as far as noticed. */
-        boolean isHeld();
-
-        /** What to send. */
-        Renewal renewal();
-
-        /** The backend answered a renewal that was sent at that time. */
-        void renewalAnswered(RenewalResult result, LeaseClock.Timestamp sent);
-
-        /** A renewal failed, or nobody knows. */
-        void renewalFailed(Throwable error);
-    }
-
-    /** Renewals that were sent together, until all are answered, or none of the rest will be. */
+    /** The renewals of one request. */
     private static final class Round {
-        final Map<Holder, Renewable> unanswered = new ConcurrentHashMap<>();
-        final Sinks.Empty<Void> end = Sinks.empty();
+        final Map<Holder, NamedLock> unanswered = new ConcurrentHashMap<>();
+        final Sinks.Empty<Void> answered = Sinks.empty();
     }
 
-    RenewalBatcher(LockBackend backend, LeaseClock clock, ReleaseGate gate, Observation observation) {
+    RenewalBatcher(LockBackend backend, ClientRuntime runtime) {
         this.backend = backend;
-        this.clock = clock;
-        this.gate = gate;
-        this.observation = observation;
-        notBefore = clock.nanos();
+        this.runtime = runtime;
     }
 
-    /** Adds a lease to the round. On the timer thread. */
-    void add(Renewable lease) {
-        due.add(lease);
-    }
-
-    /** Sends the round, and sees to it that the next one follows. On the timer thread. */
-    void flush(TimerQueue timers) {
-        if (due.isEmpty() || clock.nanos() - notBefore < 0) {
-            return;
+    /** Adds a grant to the next round, which follows all timers that are due now. Called on the timer's thread. */
+    void add(Grant grant, NamedLock lock, long now) {
+        if (waiting.isEmpty()) {
+            runtime.timers.place(this, now);
         }
-        gate.renew(this::send);
-        if (!due.isEmpty()) {
-            notBefore = clock.nanos() + NEXT_ROUND_NANOS;
-            timers.schedule(nextRound, notBefore);
+        waiting.put(grant, lock);
+    }
+
+    @Override
+    void onDue(long now) {
+        sending = true;
+        ForeignCode.run("Could not send a round of renewals", this::sendRound);
+        sending = false;
+        sendDelayedReleases();
+        if (!waiting.isEmpty()) {
+            runtime.timers.place(this, runtime.clock.nanos() + ROUND_GAP_NANOS);
         }
     }
 
-    /** {@return the end of all renewals of this holder that are on their way} */
-    Mono<Void> answered(Holder holder) {
-        return Flux.fromIterable(onTheirWay)
+    /**
+     * Returns whether a release must use {@link #sendAfterRound}. A round either sees that the grant has ended and
+     * omits it, or the release sees the round. No renewal can therefore follow its release. (B5)
+     */
+    boolean isSending() {
+        return sending;
+    }
+
+    /** Sends a release when the current round has been sent, without waiting for its reply. */
+    void sendAfterRound(Runnable release) {
+        delayedReleases.add(release);
+        if (!sending) {
+            sendDelayedReleases(); // the round ended before the release was added
+        }
+    }
+
+    private void sendDelayedReleases() {
+        for (Runnable next = delayedReleases.poll(); next != null; next = delayedReleases.poll()) {
+            runtime.signalThreads.run(next);
+        }
+    }
+
+    /** Completes when no sent renewal of this holder awaits its reply. */
+    Mono<Void> whenAnswered(Holder holder) {
+        return Flux.fromIterable(pendingRounds)
                 .filter(round -> round.unanswered.containsKey(holder))
-                .flatMap(round -> round.end.asMono())
+                .flatMap(round -> round.answered.asMono())
                 .then();
     }
 
-    private void send() {
+    private void sendRound() {
         Round round = new Round();
-        List<Renewal> renewals = new ArrayList<>(Math.min(due.size(), MAX_PER_ROUND));
-        Iterator<Renewable> first = due.iterator();
-        while (first.hasNext() && renewals.size() < MAX_PER_ROUND) {
-            Renewable lease = first.next();
-            first.remove();
-            if (lease.isHeld()) {
-                Renewal renewal = lease.renewal();
-                round.unanswered.put(renewal.holder(), lease);
-                renewals.add(renewal);
-            }
-        }
+        List<Renewal> renewals = fill(round);
         if (renewals.isEmpty()) {
             return;
         }
-        LeaseClock.Timestamp sent = clock.timestamp();
-        onTheirWay.add(round);
-        // what a backend throws is one more failed renewal, and must not end the timer
+        LeaseClock.Timestamp sent = runtime.clock.timestamp();
+        pendingRounds.add(round);
         Flux<RenewalResult> results = ForeignCode.flux(() -> backend.renew(renewals));
-        (observation.isObserved() ? observed(results, renewals.size(), sent) : results)
-                .subscribe(result -> settle(round, result, sent), e -> ended(round, e), () -> ended(round, null));
+        (runtime.observation.isObserved() ? observed(results, renewals.size(), sent) : results)
+                .subscribe(result -> onResult(round, result, sent), e -> onEnd(round, e), () -> onEnd(round, null));
     }
 
-    /** Of those that got no result, the outcome is unknown. */
-    private void ended(Round round, @Nullable Throwable error) {
-        arrived(round);
-        round.unanswered
-                .values()
-                .forEach(lease -> lease.renewalFailed(
-                        error == null ? BackendErrors.silent(lease.renewal().name(), "a renewal") : error));
+    private List<Renewal> fill(Round round) {
+        List<Renewal> renewals = new ArrayList<>(Math.min(waiting.size(), MAX_PER_ROUND));
+        Iterator<Map.Entry<Grant, NamedLock>> oldest = waiting.entrySet().iterator();
+        while (oldest.hasNext() && renewals.size() < MAX_PER_ROUND) {
+            Map.Entry<Grant, NamedLock> next = oldest.next();
+            Grant grant = next.getKey();
+            NamedLock lock = next.getValue();
+            oldest.remove();
+            if (!grant.hasEnded()) {
+                round.unanswered.put(grant.holder, lock);
+                renewals.add(new Renewal(lock.terms.name(), grant.holder, lock.terms.leaseTime()));
+            }
+        }
+        return renewals;
+    }
+
+    private void onResult(Round round, RenewalResult result, LeaseClock.Timestamp sent) {
+        NamedLock lock = round.unanswered.remove(result.holder());
+        if (round.unanswered.isEmpty()) {
+            finish(round);
+        }
+        if (lock == null) {
+            return;
+        }
+        if (result instanceof RenewalResult.Renewed renewed) {
+            lock.onRenewed(renewed, sent);
+        } else {
+            lock.onTaken(result.holder());
+        }
+    }
+
+    /** A renewal without a result has an unknown outcome, even if the request completed. (B6) */
+    private void onEnd(Round round, @Nullable Throwable error) {
+        finish(round);
+        round.unanswered.forEach((holder, lock) -> lock.onRenewalFailed(
+                holder, error == null ? BackendErrors.emptyReply(lock.terms.name(), "a renewal") : error));
+    }
+
+    private void finish(Round round) {
+        pendingRounds.remove(round);
+        round.answered.tryEmitEmpty();
     }
 
     private Flux<RenewalResult> observed(Flux<RenewalResult> results, int leases, LeaseClock.Timestamp sent) {
         AtomicInteger renewed = new AtomicInteger();
         AtomicInteger lost = new AtomicInteger();
         return results.doOnNext(result -> (result instanceof RenewalResult.Renewed ? renewed : lost).incrementAndGet())
-                .doFinally(end -> observation.renewed(new RenewalRound(
+                .doFinally(end -> runtime.observation.renewed(new RenewalRound(
                         leases,
                         renewed.get(),
                         lost.get(),
                         leases - renewed.get() - lost.get(),
-                        Duration.ofNanos(clock.nanos() - sent.nanos()))));
-    }
-
-    /** Wakes the timer, at the end of whose round the next renewals are sent. */
-    private static final class NextRound extends TimerEntry {
-        @Override
-        void onDue(long now) {
-            // the round follows
-        }
-
-        @Override
-        void onDispose() {
-            // leases are told themselves
-        }
-
-        @Override
-        void onClose() {
-            // as above
-        }
-    }
-
-    private void settle(Round round, RenewalResult result, LeaseClock.Timestamp sent) {
-        Renewable lease = round.unanswered.remove(result.holder());
-        if (round.unanswered.isEmpty()) {
-            arrived(round);
-        }
-        if (lease != null) {
-            lease.renewalAnswered(result, sent);
-        }
-    }
-
-    private void arrived(Round round) {
-        onTheirWay.remove(round);
-        round.end.tryEmitEmpty();
+                        Duration.ofNanos(runtime.clock.nanos() - sent.nanos()))));
     }
 }

@@ -5,48 +5,47 @@ import java.util.function.LongSupplier;
 import reactor.util.Logger;
 
 /**
- * A warning that one outage repeats many times a second. The first is told with its stack; then they are counted, and the next one after a
- * while tells the count.
+ * A warning that an outage can repeat many times a second. The first is logged with its stack trace. Later ones are
+ * logged at most once a minute, with their count.
  */
 final class RepeatedWarning {
-    private static final long WHILE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final Logger log;
+    private final Logger logger;
     private final String message;
     private final LongSupplier nanos;
 
-    /** Guarded by this, as the next two. */
-    private boolean told;
-
-    private long toldAt;
-    private long untold;
+    // Guarded by this
+    private boolean logged;
+    private long loggedAt;
+    private long suppressed;
 
     /**
      * @param nanos the monotonic clock
      */
-    RepeatedWarning(Logger log, String message, LongSupplier nanos) {
-        this.log = log;
+    RepeatedWarning(Logger logger, String message, LongSupplier nanos) {
+        this.logger = logger;
         this.message = message;
         this.nanos = nanos;
     }
 
-    void tell(Throwable reason) {
+    void log(Throwable reason) {
         long now = nanos.getAsLong();
         long before;
         synchronized (this) {
-            if (told && now - toldAt < WHILE_NANOS) {
-                untold++;
+            if (logged && now - loggedAt < QUIET_NANOS) {
+                suppressed++;
                 return;
             }
-            before = told ? untold : -1;
-            told = true;
-            toldAt = now;
-            untold = 0;
+            before = logged ? suppressed : -1;
+            logged = true;
+            loggedAt = now;
+            suppressed = 0;
         }
         if (before < 0) {
-            log.warn(message, reason);
+            logger.warn(message, reason);
         } else {
-            log.warn("{}: {} ({} more since the last warning)", message, reason.toString(), before);
+            logger.warn("{}: {} ({} more since the last warning)", message, reason.toString(), before);
         }
     }
 }

@@ -1,52 +1,49 @@
 package io.reactivelock.internal;
 
-import io.reactivelock.LockObserver.GrantPath;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an answer said of the server's clock: it showed this time when the request was sent, or later. So what the server dates later
- * happened, on the client's clock, as long after the request at the earliest. With it a hand-off that was read late, from the kernel's
- * buffer or after a pause, is not believed longer than the server keeps it. (F9)
+ * A reading of the server's clock that dates a later hand-off on the client's clock. The server read its clock after
+ * the request was sent, so a hand-off at {@code serverTime + d} happened at {@code sent + d} or later. A signal that is
+ * read late, from a buffer or after a pause, is thus never trusted for longer than the server keeps the lock. (F9)
  *
- * @param clock the client's clock
- * @param request whose drift margin holds
- * @param sent when the request was sent that was answered
- * @param serverTime the server's clock when it answered
+ * @param request the request whose drift margin applies
+ * @param sent the time before the request was sent
+ * @param serverTime the server's time in the reply
  */
-record ServerTimeSample(LeaseClock clock, LockRequest request, LeaseClock.Timestamp sent, Duration serverTime) {
-    /** What rounding and a slow thread may cost, where the drift margin is more than that. */
-    private static final long MIN_MARGIN_NANOS = 5_000_000;
+record ServerTimeSample(LockRequest request, LeaseClock.Timestamp sent, Duration serverTime) {
+    /** Covers rounding and a slow thread. A claim is too short for the whole drift margin. */
+    private static final long CLAIM_MARGIN_NANOS = 5_000_000;
 
     /**
-     * When the grant became valid at the earliest, and so when it ends.
-     *
-     * @return null if that cannot be told, or too little of it is left to begin with; or if nobody would renew it, for a claim is
-     *     shorter than the lease that was asked for
+     * Returns the grant of a hand-off, or null if an attempt must confirm it: its age is unknown, half of its claim
+     * time has passed, or the lease has no renewal that would extend the claim.
      */
     @Nullable
-    ReceivedGrant date(WaitSignal.HandOff handOff) {
+    Grant date(WaitSignal.HandOff handOff, Step step) {
         long passed = handOff.serverTime().minus(serverTime).toNanos();
         long claim = handOff.grant().leaseTime().toNanos();
-        long margin = request.driftMargin().toNanos();
-        // by this share the two clocks may differ in rate
-        double drift = (double) margin / request.leaseTime().toNanos();
-        long now = clock.nanos();
-        long earliest = sent.nanos() + passed - (long) (passed * drift);
-        boolean dated = passed >= 0 && !clock.suspendedSince(sent, margin);
-        if (!dated || now - earliest > claim / 2 || request.renewalInterval().isEmpty()) {
+        long age = Math.max(0, step.now - sent.nanos() - withoutDrift(passed));
+        if (passed < 0 || age > claim / 2 || request.renewalInterval().isEmpty()) {
             return null;
         }
-        long from = now + Math.min(0, earliest - now);
-        long validUntil = from + claim - (long) (claim * drift) - Math.min(margin, MIN_MARGIN_NANOS);
-        return new ReceivedGrant(
-                handOff.grant(),
-                handOff.holder(),
-                new LeaseClock.Timestamp(from, sent.wallAhead()),
-                validUntil,
-                GrantPath.HAND_OFF,
-                request.tokenAbove());
+        long from = step.now - age;
+        long validUntil = from + withoutDrift(claim) - Math.min(marginNanos(), CLAIM_MARGIN_NANOS);
+        LeaseClock.Timestamp grantedAt = new LeaseClock.Timestamp(from, sent.wallAhead());
+        Grant grant = new Grant(handOff.holder(), handOff.grant(), request, grantedAt, validUntil);
+        return grant.isValid(request, step) ? grant : null;
+    }
+
+    /** Returns the shortest time on the client's clock that this time on the server's clock can take. (B16) */
+    private long withoutDrift(long serverNanos) {
+        double drift = (double) marginNanos() / request.leaseTime().toNanos();
+        return serverNanos - (long) (serverNanos * drift);
+    }
+
+    private long marginNanos() {
+        return request.driftMargin().toNanos();
     }
 }

@@ -4,7 +4,7 @@ import java.util.concurrent.Executor;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The threads on which user code is told of what happened, and on which the driver is called; the timer's thread does neither. (G6) */
+/** The threads that call subscribers and drivers on behalf of the timer, whose own thread must stay free. (G6) */
 final class SignalThreads {
     private static final Logger LOG = Loggers.getLogger(SignalThreads.class);
 
@@ -17,12 +17,12 @@ final class SignalThreads {
                 LOG, "The signal threads rejected a task; running it on the calling thread", clock::nanos);
     }
 
-    /** Runs what may call foreign code on a signal thread, and rather on the caller's thread than not at all. */
+    /** Runs the task on a signal thread, or on this thread if they reject it, because no signal may be lost. */
     void run(Runnable signal) {
         Runnable guarded = () -> ForeignCode.run("Could not deliver a signal", signal);
         Throwable refused = ForeignCode.thrownBy(() -> threads.execute(guarded));
         if (refused != null) {
-            full.tell(refused);
+            full.log(refused);
             guarded.run();
         }
     }

@@ -1,25 +1,19 @@
 package io.reactivelock.internal;
 
-/**
- * What stands in the {@link TimerQueue}: a lease, an acquire, a release. The queue is at the same time the list of all that has to
- * end when the client is disposed.
- */
+/** An entry of the {@link TimerQueue}. Locks, waiters and requests are entries themselves, so a timer allocates nothing. */
 abstract class TimerEntry {
-    /** Owned by the queue: when this is due on the monotonic clock. */
+    /** The time on the monotonic clock. Guarded by the queue. */
     long due;
 
-    /** Owned by the queue: the place in its heap, or negative when it is not in there. */
+    /** The index in the queue's heap, or -1. Guarded by the queue. */
     int place = -1;
 
     /**
-     * Called on the timer thread, after this left the queue; it may have ended in the meantime. Runs no user code, which could
-     * stall the renewal of other leases. // G6
+     * Called on the timer's thread after the entry has left the queue, possibly just after it was cancelled. It must not
+     * run user code, which could delay the renewals of other locks. (G6)
      */
     abstract void onDue(long now);
 
-    /** Called when the client begins to dispose. */
-    abstract void onDispose();
-
-    /** Called when the client's time to dispose is over: nothing will be due again. */
-    abstract void onClose();
+    /** Called instead of {@link #onDue} if the queue closes first. */
+    void onClose() {}
 }

@@ -3,7 +3,7 @@ package io.reactivelock.internal;
 import io.reactivelock.LockBackendException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts the acquires that found the lock held, and wait; refuses one too many rather than fill the memory. (F7) */
+/** Counts the client's waiters, so that an overload causes errors instead of filling the memory. (F7) */
 final class WaiterLimit {
     private final AtomicInteger waiting = new AtomicInteger();
     private final int max;
@@ -12,7 +12,7 @@ final class WaiterLimit {
         this.max = max;
     }
 
-    /** Counts one more, unless too many wait. */
+    /** Counts one more waiter. Returns false if the limit is reached. */
     boolean enter() {
         if (waiting.incrementAndGet() > max) {
             waiting.decrementAndGet();

@@ -1,4 +1,7 @@
-/** The engine of {@link io.reactivelock.LockClient}. Nobody else uses it: it changes without notice. */
+/**
+ * The engine of {@link io.reactivelock.LockClient}. It is no API, and changes without notice. Start reading at
+ * {@code NamedLock}. Marks such as (A3) refer to the rules in {@code docs/spec.md}.
+ */
 @NullMarked
 package io.reactivelock.internal;
 

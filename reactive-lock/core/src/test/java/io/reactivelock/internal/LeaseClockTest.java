@@ -57,7 +57,7 @@ class LeaseClockTest {
                 clocks.preempt(stampAt, TimeUnit.SECONDS.toNanos(1));
                 LeaseClock.Timestamp sent = clock.timestamp();
                 clocks.preempt(lookAt, TimeUnit.SECONDS.toNanos(1));
-                assertThat(clock.suspendedSince(sent, MARGIN))
+                assertThat(sent.precedesSuspension(clock.read().wallAhead(), MARGIN))
                         .describedAs("preempted after read %d, then %d", stampAt, lookAt)
                         .isFalse();
             }
@@ -70,7 +70,7 @@ class LeaseClockTest {
         LeaseClock.Timestamp sent = clock.timestamp();
         clocks.suspended += MARGIN + 2_000_000;
 
-        assertThat(clock.suspendedSince(sent, MARGIN)).isTrue();
+        assertThat(sent.precedesSuspension(clock.read().wallAhead(), MARGIN)).isTrue();
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.reactivelock.internal;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClientOptions;
-import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
@@ -14,13 +13,13 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -53,37 +52,12 @@ class LeaseLincheckTest {
     public static class Subject implements LockBackend {
         private final AtomicLong now = new AtomicLong();
         private final AtomicInteger releases = new AtomicInteger();
-        private final LockEngine engine =
-                new LockEngine(this, LockClientOptions.defaults().scheduler(new InlineScheduler(now)));
-        private final DefaultLease lease = granted();
-
-        public Subject() {
-            lease.start();
-        }
-
-        private DefaultLease granted() {
-            LeaseClock.Timestamp sent = engine.runtime.clock().timestamp();
-            Holder holder = new Holder(1, 1);
-            long validUntil = sent.nanos()
-                    + REQUEST.leaseTime().minus(REQUEST.driftMargin()).toNanos();
-            return DefaultLease.granted(
-                    engine.runtime,
-                    engine.locks.gateway(),
-                    new LocalQueue(engine.runtime, engine.locks.gateway(), engine.waiters, closed -> {}, REQUEST),
-                    new AcquireSubscription(
-                            engine.runtime,
-                            REQUEST,
-                            null,
-                            engine.locks.queues()::acquire,
-                            new BaseSubscriber<Lease>() {}),
-                    new ReceivedGrant(
-                            new AttemptResult.Granted(1, 1, false, REQUEST.leaseTime()),
-                            holder,
-                            sent,
-                            validUntil,
-                            LockObserver.GrantPath.ATTEMPT,
-                            0));
-        }
+        private final DefaultLockClient client =
+                new DefaultLockClient(this, LockClientOptions.defaults().scheduler(new InlineScheduler(now)));
+        private final Lease lease =
+                Objects.requireNonNull(client.acquire(REQUEST).block());
+        private final NamedLock lock =
+                (NamedLock) client.runtime.timers.snapshot().get(0);
 
         @Operation
         public boolean isValid() {
@@ -92,16 +66,14 @@ class LeaseLincheckTest {
 
         @Operation
         public void renewed() {
-            lease.renewalAnswered(
+            lock.onRenewed(
                     new RenewalResult.Renewed(lease.backendHolder(), REQUEST.leaseTime()),
-                    engine.runtime.clock().timestamp());
+                    client.runtime.clock.timestamp());
         }
 
         @Operation
         public void taken() {
-            lease.renewalAnswered(
-                    new RenewalResult.Lost(lease.backendHolder()),
-                    engine.runtime.clock().timestamp());
+            lock.onTaken(lease.backendHolder());
         }
 
         @Operation
@@ -117,7 +89,7 @@ class LeaseLincheckTest {
 
         @Override
         public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-            return Mono.never();
+            return Mono.just(new AttemptResult.Granted(1, 1, false, command.leaseTime()));
         }
 
         @Override

@@ -322,6 +322,32 @@ class LocalHandOffTest {
         assertThat(last().remaining()).isEqualTo(ofSeconds(5));
     }
 
+    @Test // F10
+    void theNextLeaseIsRenewedByItsOwnInterval() {
+        acquire(REQUEST.renewalInterval(ofSeconds(9)));
+        acquire(REQUEST.renewalInterval(ofSeconds(1)).driftMargin(ofSeconds(2)));
+        backend.granted(0, 7, 2, false);
+        last().release().subscribe();
+
+        time.advanceTimeBy(ofSeconds(1));
+
+        assertThat(backend.renewals).hasSize(1);
+    }
+
+    @Test // F10, G2
+    void aGrantThatIsTooOldForTheNextMarginIsNotHandedOff() {
+        client = client(100, ofSeconds(30));
+        acquire();
+        acquire(REQUEST.driftMargin(ofSeconds(5)));
+        backend.granted(0, 7, 2, false);
+        time.advanceTimeBy(ofSeconds(5));
+
+        last().release().subscribe();
+
+        assertThat(leases).hasSize(1);
+        assertThat(backend.log).endsWith("release", "enqueue");
+    }
+
     @Test
     void aLongQueueIsNoDeepStack() {
         client = client(100_000, ofSeconds(1));

@@ -166,18 +166,22 @@ class ObserverTest {
                         "TIMED_OUT after 2000 LockTimeoutException");
     }
 
-    /** The queue tells outside of its monitor that one waits, and then that one may have ended. */
+    /** The event "queued" is an effect outside the lock's monitor, so the acquire may end before it. */
     @Test
     void anAcquireThatHasEndedIsNotToldToWait() {
-        List<AcquireSubscription> joined = new ArrayList<>();
-        LockEngine engine = new LockEngine(
+        DefaultLockClient observed = new DefaultLockClient(
                 backend, LockClientOptions.defaults().scheduler(time).observer(new Recorder()));
-        Disposable acquire = new MonoAcquire(engine.runtime, REQUEST, joined::add).subscribe(leases::add, e -> {});
+        Disposable acquire = observed.acquire(REQUEST).subscribe(leases::add, e -> {});
+        AcquireSubscription waiter = observed.runtime.timers.snapshot().stream()
+                .filter(AcquireSubscription.class::isInstance)
+                .map(AcquireSubscription.class::cast)
+                .findFirst()
+                .orElseThrow();
         acquire.dispose();
-        joined.get(0).onQueued();
+        waiter.onQueued();
 
         assertThat(events).containsExactly("started a", "CANCELLED after 0");
-        assertThat(joined.get(0).isQueued()).isFalse();
+        assertThat(waiter.isQueued()).isFalse();
     }
 
     @Test

@@ -4,13 +4,16 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.Holder;
-import io.reactivelock.LockObserver;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
 import io.reactivelock.spi.Renewal;
-import io.reactivelock.spi.RenewalResult;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
@@ -19,60 +22,49 @@ class RenewalBatcherTest {
     private static final int LEASES = 5_500;
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
-    private final LeaseClock clock = new LeaseClock(time, true);
     private final ScriptedBackend backend = new ScriptedBackend();
-    private final RenewalBatcher batcher = new RenewalBatcher(
-            backend,
-            clock,
-            new ReleaseGate(new SignalThreads(Runnable::run, clock)),
-            new Observation(LockObserver.NONE));
-    private final TimerQueue timers = new TimerQueue(clock, time.createWorker(), batcher::flush);
-    private int looks;
+    private final DefaultLockClient client =
+            new DefaultLockClient(backend, LockClientOptions.defaults().scheduler(time));
+    private final List<Lease> leases = new ArrayList<>();
+
+    @BeforeEach
+    void grantAtOnce() {
+        backend.onAttempt = attempt -> backend.granted(attempt, 7);
+    }
 
     @AfterEach
     void dispose() {
         time.dispose();
     }
 
-    private final class DueLease implements RenewalBatcher.Renewable {
-        private final int number;
-
-        DueLease(int number) {
-            this.number = number;
-        }
-
-        @Override
-        public boolean isHeld() {
-            looks++;
-            return number % 10 != 0;
-        }
-
-        @Override
-        public Renewal renewal() {
-            return new Renewal("n" + number, new Holder(0, number), ofSeconds(10));
-        }
-
-        @Override
-        public void renewalAnswered(RenewalResult result, LeaseClock.Timestamp sent) {
-            throw new AssertionError("nothing is answered here");
-        }
-
-        @Override
-        public void renewalFailed(Throwable error) {
-            throw new AssertionError(error);
+    private void acquire(Duration renewalInterval) {
+        for (int i = 0; i < LEASES; i++) {
+            LockRequest request = LockRequest.of("n" + i).leaseTime(ofSeconds(10));
+            client.acquire(request.renewalInterval(renewalInterval)).subscribe(leases::add);
         }
     }
 
-    @Test // B6
-    void eachIsLookedAtOnceAndSentOnce() {
-        List<DueLease> leases =
-                IntStream.range(0, LEASES).mapToObj(DueLease::new).toList();
-        leases.forEach(batcher::add);
-        leases.forEach(batcher::add); // due again, while it waits for its round
+    private List<String> renewedNames() {
+        return backend.renewals.stream()
+                .flatMap(List::stream)
+                .map(Renewal::name)
+                .toList();
+    }
 
-        batcher.flush(timers);
-        batcher.flush(timers); // other timers go off meanwhile
+    @Test // B5, B6
+    void roundsAreLimitedAndSpacedAndOmitReleasedLeases() {
+        acquire(ofMillis(1_600));
+        time.advanceTimeBy(ofMillis(1_600));
         assertThat(backend.renewals).hasSize(1);
+        Set<String> renewed = Set.copyOf(renewedNames());
+        leases.stream()
+                .filter(lease -> !renewed.contains(lease.name()))
+                .limit(550)
+                .forEach(lease -> lease.release().subscribe());
+
+        client.acquire(LockRequest.of("n0").leaseTime(ofSeconds(10)).waitTime(ofMillis(5)))
+                .onErrorComplete()
+                .subscribe(); // another timer goes off meanwhile
         time.advanceTimeBy(ofMillis(9));
         assertThat(backend.renewals).hasSize(1);
         time.advanceTimeBy(ofMillis(1));
@@ -82,10 +74,15 @@ class RenewalBatcherTest {
         assertThat(backend.renewals)
                 .hasSize(5)
                 .allSatisfy(round -> assertThat(round).hasSizeLessThanOrEqualTo(1_000));
-        assertThat(backend.renewals.stream().flatMap(List::stream).map(Renewal::name))
-                .hasSize(LEASES * 9 / 10)
-                .doesNotHaveDuplicates();
-        assertThat(looks).isEqualTo(LEASES);
-        assertThat(timers.size()).isZero();
+        assertThat(renewedNames()).hasSize(LEASES - 550).doesNotHaveDuplicates();
+        assertThat(client.runtime.timers.snapshot()).noneMatch(RenewalBatcher.class::isInstance);
+    }
+
+    @Test // B6
+    void aLeaseThatIsDueAgainKeepsItsOnePlaceInTheLine() {
+        acquire(ofMillis(16)); // each lease is due again every 8 ms
+        time.advanceTimeBy(ofMillis(16 + 40));
+
+        assertThat(renewedNames()).hasSize(5_000).doesNotHaveDuplicates();
     }
 }

@@ -28,11 +28,11 @@ class RepeatedWarningTest {
     void counts() {
         RepeatedWarning warning = new RepeatedWarning(log, "It is gone", now::get);
         IllegalStateException reason = new IllegalStateException("connection refused");
-        IntStream.range(0, 350).forEach(i -> warning.tell(reason));
+        IntStream.range(0, 350).forEach(i -> warning.log(reason));
         assertThat(logged).hasSize(1).first().asString().isEqualTo("warn[It is gone, " + reason + "]");
 
         now.addAndGet(Duration.ofMinutes(1).toNanos());
-        IntStream.range(0, 350).forEach(i -> warning.tell(reason));
+        IntStream.range(0, 350).forEach(i -> warning.log(reason));
         assertThat(logged).hasSize(2).last().asString().contains("349").contains("connection refused");
     }
 }

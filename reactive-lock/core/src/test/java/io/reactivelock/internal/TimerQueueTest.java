@@ -19,8 +19,7 @@ class TimerQueueTest {
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final LeaseClock clock = new LeaseClock(time, true);
     private final List<Entry> fired = new ArrayList<>();
-    private int rounds;
-    private final TimerQueue queue = new TimerQueue(clock, time.createWorker(), timers -> rounds++);
+    private final TimerQueue queue = new TimerQueue(clock, time.createWorker());
 
     @AfterEach
     void dispose() {
@@ -35,9 +34,6 @@ class TimerQueueTest {
             assertThat(now - due).isNotNegative();
             fired.add(this);
         }
-
-        @Override
-        void onDispose() {}
 
         @Override
         void onClose() {
@@ -75,15 +71,23 @@ class TimerQueueTest {
     }
 
     @Test
-    void whatIsDueTogetherIsOneRound() {
+    void anEntryPlacedDuringARoundFollowsAllThatWereDue() {
+        Entry follower = new Entry();
         for (int i = 0; i < 100; i++) {
-            queue.schedule(new Entry(), 1_000);
+            queue.schedule(
+                    new Entry() {
+                        @Override
+                        void onDue(long now) {
+                            super.onDue(now);
+                            queue.place(follower, now);
+                        }
+                    },
+                    1_000);
         }
         time.advanceTimeBy(Duration.ofNanos(999));
         assertThat(fired).isEmpty();
         time.advanceTimeBy(Duration.ofNanos(1));
-        assertThat(fired).hasSize(100);
-        assertThat(rounds).isEqualTo(1);
+        assertThat(fired).hasSize(101).endsWith(follower);
     }
 
     @Test
@@ -117,28 +121,25 @@ class TimerQueueTest {
     void aSchedulerThatThrowsIsAskedAgainForTheNextEntry() {
         Scheduler.Worker worker = time.createWorker();
         Deque<Error> thrown = new ArrayDeque<>(List.of(new NoClassDefFoundError("of the user's scheduler")));
-        TimerQueue careless = new TimerQueue(
-                clock,
-                new Scheduler.Worker() {
-                    @Override
-                    public Disposable schedule(Runnable task) {
-                        return worker.schedule(task);
-                    }
+        TimerQueue careless = new TimerQueue(clock, new Scheduler.Worker() {
+            @Override
+            public Disposable schedule(Runnable task) {
+                return worker.schedule(task);
+            }
 
-                    @Override
-                    public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
-                        if (!thrown.isEmpty()) {
-                            throw thrown.remove();
-                        }
-                        return worker.schedule(task, delay, unit);
-                    }
+            @Override
+            public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
+                if (!thrown.isEmpty()) {
+                    throw thrown.remove();
+                }
+                return worker.schedule(task, delay, unit);
+            }
 
-                    @Override
-                    public void dispose() {
-                        worker.dispose();
-                    }
-                },
-                timers -> rounds++);
+            @Override
+            public void dispose() {
+                worker.dispose();
+            }
+        });
         Entry refused = new Entry();
         Entry taken = new Entry();
         careless.schedule(refused, 1_000);
@@ -152,7 +153,7 @@ class TimerQueueTest {
         // nanoTime has no zero: sums may overflow, differences do not
         long start = Long.MAX_VALUE - 10;
         LeaseClock wrapping = new LeaseClock(shifted(start), true);
-        TimerQueue wrapped = new TimerQueue(wrapping, time.createWorker(), timers -> rounds++);
+        TimerQueue wrapped = new TimerQueue(wrapping, time.createWorker());
         Entry first = new Entry();
         Entry second = new Entry();
         wrapped.schedule(second, start + 30);

@@ -41,18 +41,18 @@ class CancelRaceTest {
             IntStream.range(0, 8).mapToObj(i -> "lock-" + i).toList();
 
     private final InMemoryLockBackend server = InMemoryLockBackend.create();
-    private LockEngine engine;
+    private DefaultLockClient client;
 
     @BeforeEach
     void open() {
         LockBackend network = asynchronous(server);
-        engine = new LockEngine(
+        client = new DefaultLockClient(
                 network, LockClientOptions.defaults().backOff(Duration.ofMillis(1), Duration.ofMillis(20)));
     }
 
     @AfterEach
     void dispose() {
-        engine.close().block(Duration.ofMinutes(2));
+        client.close().block(Duration.ofMinutes(2));
     }
 
     private static LockBackend asynchronous(LockBackend server) {
@@ -122,7 +122,7 @@ class CancelRaceTest {
                 .waitTime(Duration.ofMinutes(1));
         Flux.range(0, RACES / 4)
                 .flatMap(
-                        i -> operator.apply(engine.acquire(noticedSoon.name(name(i))))
+                        i -> operator.apply(client.acquire(noticedSoon.name(name(i))))
                                 .flatMap(Lease::release)
                                 .timeout(Duration.ofSeconds(20), Mono.empty()),
                         64)
@@ -166,11 +166,11 @@ class CancelRaceTest {
     }
 
     private Mono<Lease> acquire(int i) {
-        return engine.acquire(request(i));
+        return client.acquire(request(i));
     }
 
     private void expectNothingLeft() {
-        assertThat(engine.locks.gateway().queues()).isTrue();
+        assertThat(client.lockSession.hasQueue()).isTrue();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         while (!left().isEmpty() && System.nanoTime() - deadline < 0) {
             System.gc(); // finds what was dropped
@@ -184,6 +184,6 @@ class CancelRaceTest {
                 .filter(name ->
                         server.heldBy(name).isPresent() || !server.waiters(name).isEmpty())
                 .map(name -> name + " is held or waited for");
-        return Stream.concat(held, SimulatedClient.left(engine).stream()).toList();
+        return Stream.concat(held, SimulatedClient.left(client).stream()).toList();
     }
 }

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The real engine with a client in front, in which nothing is left to chance but to one generator, so that a run can be repeated. */
 public final class SimulatedClient {
-    private final LockEngine engine;
-    private final LockClient client;
+    private final DefaultLockClient client;
 
     /**
      * @param random where all that is random comes from
@@ -28,9 +27,8 @@ public final class SimulatedClient {
             @Nullable SimulatedClient original) {
         HolderSource holders = original == null
                 ? used(random)
-                : copy(original.engine.runtime.holders(), new HolderSource(random::nextBytes));
-        engine = new LockEngine(backend, options, holders, random::nextLong);
-        client = new DefaultLockClient(engine);
+                : copy(original.client.runtime.holders, new HolderSource(random::nextBytes));
+        client = new DefaultLockClient(backend, options, holders, random::nextLong);
     }
 
     /** One that has drawn, so that it has whatever state it will have. */
@@ -61,21 +59,21 @@ public final class SimulatedClient {
 
     /** Whether the engine has noticed no end of the lease; unlike {@link Lease#isValid()} a look that changes nothing. */
     public static boolean isHeld(Lease lease) {
-        return ((LeaseHandle) lease).granted().isHeld();
+        return ((LeaseHandle) lease).lease.isHeld();
     }
 
     /** What the engine still holds, in words; nothing once all acquires have ended and all leases are released. */
     public List<String> left() {
-        return left(engine);
+        return left(client);
     }
 
-    static List<String> left(LockEngine engine) {
+    static List<String> left(DefaultLockClient client) {
         return Stream.of(
-                        "timers " + engine.runtime.timers().size(),
-                        "signalled " + engine.locks.gateway().signalled(),
-                        "queues " + engine.locks.queues().size(),
-                        "pending " + engine.runtime.pending().count(),
-                        "waiting " + engine.waiters.count())
+                        "timers " + client.runtime.timers.size(),
+                        "signalled " + client.lockSession.signals.size(),
+                        "locks " + client.lockSession.locks.size(),
+                        "pending " + client.runtime.pendingWork.count(),
+                        "waiting " + client.runtime.waiterLimit.count())
                 .filter(count -> !count.endsWith(" 0"))
                 .toList();
     }

@@ -2,8 +2,6 @@ package io.reactivelock.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.Lease;
-import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.mutiny.MutinyLease;
@@ -31,9 +29,6 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.reactivestreams.Publisher;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
@@ -46,9 +41,9 @@ class MutinyRaceTest {
             IntStream.range(0, 8).mapToObj(i -> "lock-" + i).toList();
 
     private final InMemoryLockBackend server = InMemoryLockBackend.create();
-    private final LockEngine engine = new LockEngine(
+    private final DefaultLockClient client = new DefaultLockClient(
             asynchronous(server), LockClientOptions.defaults().backOff(Duration.ofMillis(1), Duration.ofMillis(20)));
-    private final MutinyLockClient locks = MutinyLockClient.create(new LookedInto(engine));
+    private final MutinyLockClient locks = MutinyLockClient.create(client);
 
     @AfterEach
     void close() {
@@ -147,67 +142,12 @@ class MutinyRaceTest {
                         server.heldBy(name).isPresent() || !server.waiters(name).isEmpty())
                 .map(name -> name + " is held or waited for");
         Stream<String> inEngine = Stream.of(
-                        "timers " + engine.runtime.timers().size(),
-                        "signalled " + engine.locks.gateway().signalled(),
-                        "queues " + engine.locks.queues().size(),
-                        "pending " + engine.runtime.pending().count(),
-                        "waiting " + engine.waiters.count())
+                        "timers " + client.runtime.timers.size(),
+                        "signalled " + client.lockSession.signals.size(),
+                        "locks " + client.lockSession.locks.size(),
+                        "pending " + client.runtime.pendingWork.count(),
+                        "waiting " + client.runtime.waiterLimit.count())
                 .filter(count -> !count.endsWith(" 0"));
         return Stream.concat(held, inEngine).toList();
-    }
-
-    /** The client of core in the part that these races need, over an engine that can be looked into. */
-    private record LookedInto(LockEngine engine) implements LockClient {
-        @Override
-        public Mono<Lease> acquire(LockRequest request) {
-            return engine.acquire(request);
-        }
-
-        @Override
-        public Mono<Lease> tryAcquire(LockRequest request) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public <T> Mono<T> withLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public <T> Mono<T> tryWithLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public <T> Flux<T> withLockMany(
-                LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public <T> Flux<T> tryWithLockMany(
-                LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public LockClientOptions options() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Mono<Void> connect() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Mono<Void> ping(Duration within) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Mono<Void> close() {
-            return engine.close();
-        }
     }
 }

@@ -18,7 +18,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("G9: signals of a backend")
-class ResubscriptionTest {
+class SignalStreamTest {
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
 
     /** The ends of the subscriptions so far; one that is not scripted goes on. */

@@ -2,7 +2,6 @@ package io.reactivelock.internal;
 
 import static org.openjdk.jcstress.annotations.Expect.ACCEPTABLE;
 
-import io.reactivelock.spi.RenewalResult;
 import java.util.List;
 import org.openjdk.jcstress.annotations.Actor;
 import org.openjdk.jcstress.annotations.Arbiter;
@@ -12,14 +11,14 @@ import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.L_Result;
 
 /** A release that may hand the lock on inside its client meets what else can happen there. // F10 */
-public final class LocalQueueRaces {
+public final class HandOffRaces {
     private static final String HANDED_ON = "second has it, third waits, lock held";
     private static final String ASKED_FOR = "second waits, third waits, lock free and asked for";
     private static final String TO_THE_THIRD = "second waits, third has it, lock held";
     private static final String PASSED_ON = "second had it, third has it, lock held";
     private static final String ENDED = "second had it, third waits, lock free";
 
-    private LocalQueueRaces() {}
+    private HandOffRaces() {}
 
     /** The first caller has the lock, with three tokens; two others may want it. */
     static class Scene {
@@ -27,10 +26,12 @@ public final class LocalQueueRaces {
         final RaceScene.Caller first = client.caller();
         final RaceScene.Caller second = client.caller();
         final RaceScene.Caller third = client.caller();
+        private final NamedLock lock;
 
         Scene(int waiting) {
             first.acquire();
             client.grant(3);
+            lock = client.heldLock();
             client.now.set(RaceScene.REQUEST.leaseTime().toNanos() / 2);
             List.of(second, third).subList(0, waiting).forEach(RaceScene.Caller::acquire);
         }
@@ -42,10 +43,7 @@ public final class LocalQueueRaces {
         /** A renewal is answered: another has the lock. */
         void taken() {
             client.take();
-            first.lease()
-                    .renewalAnswered(
-                            new RenewalResult.Lost(first.lease().backendHolder()),
-                            client.engine.runtime.clock().timestamp());
+            lock.onTaken(first.lease().backendHolder());
         }
 
         /** Until the first lease is over; one that began now would not be. */

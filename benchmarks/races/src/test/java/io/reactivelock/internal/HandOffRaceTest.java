@@ -6,11 +6,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** What a race found, without the race. */
-class LocalQueueRaceTest {
+class HandOffRaceTest {
     @Test
     @DisplayName("F10: the news that the lock was taken comes in the middle of a release: the next does not get it")
     void lossInTheMiddleOfARelease() {
-        LocalQueueRaces.Scene scene = new LocalQueueRaces.OneWaits();
+        HandOffRaces.Scene scene = new HandOffRaces.OneWaits();
         scene.first.lease().lost().subscribe(loss -> {}, e -> {}, scene::taken);
 
         scene.release();

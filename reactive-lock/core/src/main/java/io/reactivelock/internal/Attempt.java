@@ -1,0 +1,115 @@
+package io.reactivelock.internal;
+
+import io.reactivelock.LockRequest;
+import io.reactivelock.Permits;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscription;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Operators;
+import reactor.util.context.Context;
+
+/**
+ * One request of a {@link Seat} for the lock. Its reply, error or timeout is an event of the {@link NamedLock}. The
+ * attempt times out only when its grant could no longer be valid; a waiter's deadline does not cancel it. (A1, A4)
+ */
+final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<AttemptResult> {
+    private static final LeaseClock.Timestamp UNSENT = new LeaseClock.Timestamp(0, 0);
+    private static final AtomicReferenceFieldUpdater<Attempt, @Nullable Subscription> UPSTREAM =
+            AtomicReferenceFieldUpdater.newUpdater(Attempt.class, Subscription.class, "upstream");
+
+    final Seat seat;
+    private final NamedLock lock;
+    private final BackendSession session;
+    private final AcquireSubscription waiter;
+    private final int tokens;
+
+    /** The start of the grant's validity. (A5) */
+    private LeaseClock.Timestamp sent = UNSENT;
+
+    @SuppressWarnings("unused") // through UPSTREAM
+    private volatile @Nullable Subscription upstream;
+
+    private boolean replied;
+
+    Attempt(NamedLock lock, Seat seat, AcquireSubscription waiter, int tokens) {
+        this.lock = lock;
+        this.seat = seat;
+        this.waiter = waiter;
+        this.tokens = tokens;
+        session = lock.session;
+    }
+
+    LockRequest request() {
+        return waiter.request;
+    }
+
+    /** Sends the request. */
+    @Override
+    public void run() {
+        sent = session.runtime.clock.timestamp();
+        session.runtime.timers.schedule(this, sent.nanos() + LeaseTerms.validityNanos(request()));
+        ForeignCode.subscribe(() -> session.attempt(command(), seat.queues), this);
+    }
+
+    private AcquireCommand command() {
+        LockRequest request = request();
+        Permits permits = request.permits().orElse(Permits.LOCK);
+        return new AcquireCommand(
+                request.name(), seat.holder, request.leaseTime(), request.tokenAbove(), tokens, permits);
+    }
+
+    @Nullable
+    ServerTimeSample sample(@Nullable Duration serverTime) {
+        return serverTime == null ? null : new ServerTimeSample(request(), sent, serverTime);
+    }
+
+    @Override
+    public Context currentContext() {
+        return waiter.context();
+    }
+
+    @Override
+    public void onSubscribe(Subscription subscription) {
+        if (Operators.setOnce(UPSTREAM, this, subscription)) {
+            subscription.request(Long.MAX_VALUE);
+        }
+    }
+
+    @Override
+    public void onNext(AttemptResult reply) {
+        replied = true;
+        session.markReplied();
+        session.runtime.timers.cancel(this);
+        if (reply instanceof AttemptResult.Granted granted) {
+            long validUntil = sent.nanos() + LeaseTerms.validityNanos(request(), granted.leaseTime());
+            lock.onGranted(this, new Grant(seat.holder, granted, request(), sent, validUntil));
+        } else {
+            lock.onBusy(this, reply);
+        }
+    }
+
+    @Override
+    public void onError(Throwable error) {
+        session.runtime.timers.cancel(this);
+        lock.onFailure(this, BackendErrors.of(waiter.name(), error));
+    }
+
+    @Override
+    public void onComplete() {
+        if (!replied) {
+            onError(BackendErrors.emptyReply(waiter.name(), "an attempt"));
+        }
+    }
+
+    @Override
+    void onDue(long now) {
+        session.runtime.signalThreads.run(() -> {
+            ForeignCode.run("A driver threw while cancelling an attempt", () -> Operators.terminate(UPSTREAM, this));
+            lock.onFailure(this, BackendErrors.noReply(waiter.name(), request().leaseTime(), session.hasReplied()));
+        });
+    }
+}

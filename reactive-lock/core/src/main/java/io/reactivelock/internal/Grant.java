@@ -1,0 +1,167 @@
+package io.reactivelock.internal;
+
+import io.reactivelock.Holder;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
+import io.reactivelock.spi.AttemptResult;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A grant of the backend: one holder, a range of tokens and an expiry. Local hand-offs pass it from one lease to the
+ * next. The client renews the grant and not the lease, so a reply counts for the lease that uses the grant at that
+ * moment. Guarded by the monitor of its {@link NamedLock}. (F10)
+ */
+final class Grant {
+    /** While other clients wait, a batch of local hand-offs is this many times shorter. (F11) */
+    private static final int CONTENDED_DIVISOR = 10;
+
+    private static final long MIN_RETRY_NANOS = 1_000_000;
+
+    /** The holder that the backend stores. */
+    final Holder holder;
+
+    /** The earliest possible time of the grant. */
+    final long since;
+
+    private final AttemptResult.Granted reply;
+    private final long requestedAbove;
+    private int leases;
+    private boolean contended;
+
+    /** The time before the newest confirmed request was sent. */
+    private LeaseClock.Timestamp sent;
+
+    private long validUntil;
+
+    /** Whether {@link #retryAt} replaces the regular time of the next renewal. */
+    private boolean retrying;
+
+    private long retryAt;
+    private @Nullable Throwable lastFailure;
+
+    /** Volatile for {@link RenewalBatcher}, which reads it without the monitor. */
+    private volatile boolean ended;
+
+    Grant(Holder holder, AttemptResult.Granted reply, LockRequest request, LeaseClock.Timestamp sent, long validUntil) {
+        this.holder = holder;
+        this.reply = reply;
+        this.sent = sent;
+        this.validUntil = validUntil;
+        since = sent.nanos();
+        requestedAbove = request.tokenAbove();
+        contended = reply.contended();
+        // A grant for less than the lease time, such as a hand-off's claim, is renewed at once. (F3)
+        retrying = validUntil - since < LeaseTerms.validityNanos(request);
+        retryAt = since;
+    }
+
+    /** Stops renewals and hand-offs, because the grant is lost or is being returned. (B5) */
+    void end() {
+        ended = true;
+    }
+
+    boolean hasEnded() {
+        return ended;
+    }
+
+    // Tokens and local hand-offs
+
+    boolean isUnused() {
+        return leases == 0;
+    }
+
+    boolean hasSeveralTokens() {
+        return reply.tokens() > 1;
+    }
+
+    /** Returns the fence that the backend advanced to the next token, or null. */
+    @Nullable
+    Object advancedFence() {
+        return isUnused() ? reply.fence() : null;
+    }
+
+    long takeToken() {
+        return reply.token() + leases++;
+    }
+
+    /** Returns whether the next lease can go to this request. */
+    boolean suits(LockRequest request, Step step) {
+        // A backend that ignores tokenAbove is not asked forever: the guard rejects the token and says why.
+        boolean wasRequested = isUnused() && request.tokenAbove() <= requestedAbove;
+        return (wasRequested || request.tokenAbove() < reply.token() + leases) && isValid(request, step);
+    }
+
+    boolean mayHandOff(LockClientOptions options, Step step) {
+        int maxLeases = Math.min(reply.tokens(), options.localHandOffLeases() / divisor());
+        return !ended && leases < maxLeases && batchEndsIn(options, step) > 0;
+    }
+
+    long batchEndsIn(LockClientOptions options, Step step) {
+        return since + options.localHandOffTime().toNanos() / divisor() - step.now;
+    }
+
+    void markContended() {
+        contended = true;
+    }
+
+    private int divisor() {
+        return contended ? CONTENDED_DIVISOR : 1;
+    }
+
+    // Validity and renewal
+
+    LeaseClock.Timestamp sent() {
+        return sent;
+    }
+
+    /** Returns the end of validity for a lease of this request, which has its own drift margin. */
+    long validUntil(LockRequest request) {
+        return sent.nanos() + Math.min(validUntil - sent.nanos(), LeaseTerms.validityNanos(request));
+    }
+
+    boolean isValid(LockRequest request, Step step) {
+        return validUntil(request) - step.now > 0
+                && !sent.precedesSuspension(
+                        step.wallAhead, request.driftMargin().toNanos());
+    }
+
+    /** Applies a confirmed renewal, unless a newer request was confirmed already. (B4) */
+    void extend(LeaseClock.Timestamp renewalSent, long validityNanos) {
+        if (renewalSent.nanos() - sent.nanos() > 0) {
+            sent = renewalSent;
+            validUntil = renewalSent.nanos() + validityNanos;
+            retrying = false;
+            lastFailure = null;
+        }
+    }
+
+    /** Plans another renewal after the delay, but before half of the remaining validity has passed. (B6) */
+    void retryAfter(long delay, long remaining, Step step) {
+        retrying = true;
+        retryAt = step.now + Math.min(delay, Math.max(remaining / 2, MIN_RETRY_NANOS));
+    }
+
+    /** Returns the time of the next renewal for a lease of this request. */
+    long renewAt(LockRequest request) {
+        if (retrying) {
+            return retryAt;
+        }
+        long interval = LeaseTerms.renewalIntervalNanos(request);
+        long validity = validUntil - sent.nanos();
+        if (validity < LeaseTerms.validityNanos(request)) {
+            interval = Math.min(interval, validity / 3); // the backend keeps less than the lease time
+        }
+        // Rounding down to a sixteenth of the interval lets the renewals of many grants share a request.
+        long due = sent.nanos() + interval;
+        return due - Math.floorMod(due, Math.max(1, interval / 16));
+    }
+
+    void recordFailure(Throwable failure) {
+        lastFailure = failure;
+    }
+
+    @Nullable
+    Throwable lastFailure() {
+        return lastFailure;
+    }
+}

@@ -1,0 +1,278 @@
+package io.reactivelock.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLoss;
+import io.reactivelock.LeaseLoss.Reason;
+import io.reactivelock.LockRequest;
+import io.reactivelock.spi.RenewalResult;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * One use of a {@link Grant}, with its own token and its own limits.
+ *
+ * <pre>
+ * event                       | held                                         | ending
+ * ----------------------------+----------------------------------------------+------------------------------
+ * release                     | hand off to the next waiter, or send release | the same result again (C6)
+ * renewed                     | extend the grant and the lease               | extend the grant only (B2)
+ * taken                       | cancel the work                              | forbid the hand-off (F10)
+ * expired, suspended, maxHold | cancel the work, then return the grant (B7)  | -
+ * handle dropped              | stop renewing, and warn (C9)                 | -
+ * </pre>
+ *
+ * <p>All changes happen under the monitor of the {@link NamedLock}. The methods of {@link Lease} read volatile fields,
+ * and take a step only to mark the loss. A lease that was seen invalid therefore stays invalid. (B2, B9)
+ */
+final class NamedLease implements Lease {
+    private static final Logger LOG = Loggers.getLogger(NamedLease.class);
+
+    final NamedLock lock;
+    final Grant grant;
+    private final ClientRuntime runtime;
+    private final LockRequest request;
+    private final FencingToken token;
+    private final @Nullable Object advancedFence;
+    private final @Nullable AcquireSite site;
+    private final long heldSince;
+
+    /** The lock stays taken until this time, however the lease ends. (C10) */
+    private final long keptUntil;
+
+    private final LossSignal lost = new LossSignal();
+
+    /** Needs no serialisation: only the step that ends the lease leads to a result. */
+    private final Sinks.One<Boolean> result = Sinks.unsafe().one();
+
+    private volatile boolean held = true;
+    private volatile long validUntil;
+    private volatile LeaseClock.Timestamp confirmed;
+
+    /** The user's reference to this lease; null until it is delivered. */
+    private volatile @Nullable WeakReference<Lease> handle;
+
+    private boolean dropped;
+
+    NamedLease(NamedLock lock, Grant grant, AcquireSubscription waiter, Step step) {
+        this.lock = lock;
+        this.grant = grant;
+        runtime = lock.session.runtime;
+        request = waiter.request;
+        site = waiter.site();
+        heldSince = grant.isUnused() ? grant.since : step.now;
+        // heldSince is the earliest possible time of the grant, so a minimum counted from it could end early.
+        keptUntil = step.now + request.holdAtLeast().orElse(Duration.ZERO).toNanos();
+        advancedFence = grant.advancedFence();
+        token = new FencingToken(grant.takeToken(), advancedFence == null ? waiter.holder() : grant.holder, name());
+        confirmed = grant.sent();
+        validUntil = limitToMaxHold(grant.validUntil(request));
+    }
+
+    // Under the lock's monitor
+
+    private long limitToMaxHold(long time) {
+        return heldSince + Math.min(time - heldSince, maxHoldNanos());
+    }
+
+    private boolean endsAtMaxHold() {
+        return validUntil - heldSince == maxHoldNanos();
+    }
+
+    private long maxHoldNanos() {
+        return request.maxHold().isPresent() ? request.maxHold().get().toNanos() : Step.NEVER;
+    }
+
+    /** Returns why a held lease is invalid at this time, or null if it is valid or has ended. */
+    @Nullable
+    Reason lossReason(long now, long wallAhead) {
+        if (!held) {
+            return null;
+        }
+        if (now - validUntil >= 0) {
+            return endsAtMaxHold() ? Reason.MAX_HOLD : Reason.EXPIRED;
+        }
+        return confirmed.precedesSuspension(wallAhead, request.driftMargin().toNanos()) ? Reason.SUSPENDED : null;
+    }
+
+    /** Returns the delay until the next renewal or the end of validity. */
+    long dueIn(Step step) {
+        return held ? Math.min(validUntil - step.now, renewalDueIn(step)) : Step.NEVER;
+    }
+
+    private long renewalDueIn(Step step) {
+        boolean renews = held && !dropped && request.renewalInterval().isPresent() && !endsAtMaxHold();
+        return renews ? grant.renewAt(request) - step.now : Step.NEVER;
+    }
+
+    long batchEndsIn(Step step) {
+        return held ? grant.batchEndsIn(runtime.options, step) : Step.NEVER;
+    }
+
+    /** Returns whether to send a renewal. It also plans the next one, because a reply can be lost silently. (B6) */
+    boolean startRenewalIfDue(Step step) {
+        if (renewalDueIn(step) > 0) {
+            return false;
+        }
+        WeakReference<Lease> user = handle;
+        if (user != null && user.get() == null) {
+            dropped = true;
+            step.signalInBackground(this::signalDrop);
+            return false;
+        }
+        grant.retryAfter(LeaseTerms.renewalIntervalNanos(request) / 2, validUntil - step.now, step);
+        return true;
+    }
+
+    void onRenewed(RenewalResult.Renewed reply, LeaseClock.Timestamp sent) {
+        grant.extend(sent, LeaseTerms.validityNanos(request, reply.leaseTime()));
+        confirmed = grant.sent();
+        validUntil = limitToMaxHold(grant.validUntil(request));
+    }
+
+    void onRenewalFailed(Throwable failure, Step step) {
+        grant.recordFailure(failure);
+        grant.retryAfter(LeaseTerms.renewalIntervalNanos(request) / 8, validUntil - step.now, step);
+    }
+
+    /** Returns false if the lease had ended already. */
+    boolean markReleased() {
+        boolean wasHeld = held;
+        held = false;
+        return wasHeld;
+    }
+
+    /** Ends the lease and its grant. Returns null if the lease had ended already. */
+    @Nullable
+    LeaseLoss markLost(Reason reason, Step step) {
+        grant.end();
+        if (!held) {
+            return null;
+        }
+        held = false;
+        Duration noticedAfter = Duration.ofNanos(Math.max(0, step.now - validUntil));
+        return new LeaseLoss(name(), token, reason, noticedAfter, grant.lastFailure());
+    }
+
+    boolean mayHandOff(Step step) {
+        return step.now - keptUntil >= 0 && grant.mayHandOff(runtime.options, step);
+    }
+
+    ReleaseTask releaseTask(Step step) {
+        return new ReleaseTask(lock.session, request, grant.holder, keptUntil, result, step.now);
+    }
+
+    ReleaseTask compensation(Step step) {
+        return ReleaseTask.compensation(lock.session, request, grant.holder, keptUntil, step.now);
+    }
+
+    // Effects, outside the monitor
+
+    /** Returns the user's reference. The engine keeps it only weakly, to notice a lease that cannot be released. */
+    Lease createHandle() {
+        Lease created = new LeaseHandle(this);
+        handle = new WeakReference<>(created);
+        return created;
+    }
+
+    void signalRelease() {
+        lost.complete();
+        runtime.observation.released(this, heldSince);
+    }
+
+    void confirmHandOff() {
+        result.tryEmitValue(true);
+    }
+
+    void subscribeToResult(CoreSubscriber<? super Boolean> caller) {
+        result.asMono().subscribe(caller);
+    }
+
+    void signalLoss(LeaseLoss loss) {
+        ForeignCode.run("A subscriber threw while handling the result of a release", () -> result.tryEmitValue(false));
+        lost.emit(loss);
+        runtime.observation.lost(this, loss, heldSince);
+    }
+
+    private void signalDrop() {
+        String warning = "A lease of lock '" + name() + "' was dropped without a release and is no longer renewed";
+        if (site == null) {
+            LOG.warn(warning + "; use LockClientOptions.withAcquireSites() to see where it was acquired");
+        } else {
+            LOG.warn(warning, site);
+        }
+        runtime.observation.dropped(this);
+    }
+
+    // The user's view
+
+    /** Returns whether no release or loss was noticed so far. Unlike {@link #isValid}, it reads no clock. */
+    boolean isHeld() {
+        return held;
+    }
+
+    @Override
+    public boolean isValid() {
+        LeaseClock.Timestamp time = runtime.clock.read();
+        if (lossReason(time.nanos(), time.wallAhead()) != null) {
+            lock.refresh();
+        }
+        return held;
+    }
+
+    @Override
+    public Duration remaining() {
+        return isValid() ? Duration.ofNanos(Math.max(0, validUntil - runtime.clock.nanos())) : Duration.ZERO;
+    }
+
+    @Override
+    public Mono<LeaseLoss> lost() {
+        return lost;
+    }
+
+    @Override
+    public Mono<Boolean> release() {
+        return new LeaseHandle(this).release();
+    }
+
+    void release(CoreSubscriber<? super Boolean> caller) {
+        lock.release(this, caller);
+    }
+
+    @Override
+    public String name() {
+        return request.name();
+    }
+
+    @Override
+    public String group() {
+        return request.group();
+    }
+
+    @Override
+    public FencingToken token() {
+        return token;
+    }
+
+    @Override
+    public Holder backendHolder() {
+        return grant.holder;
+    }
+
+    @Override
+    public boolean hasAdvanced(Object fence) {
+        return fence.equals(advancedFence);
+    }
+
+    @Override
+    public String toString() {
+        return "Lease[" + name() + ", " + token + ", " + (held ? "held" : "ended") + ']';
+    }
+}

@@ -1,0 +1,362 @@
+package io.reactivelock.internal;
+
+import io.reactivelock.Holder;
+import io.reactivelock.LeaseLoss;
+import io.reactivelock.LeaseLoss.Reason;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockClientDisposedException;
+import io.reactivelock.LockException;
+import io.reactivelock.LockObserver.GrantPath;
+import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.spi.WaitSignal;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import reactor.core.CoreSubscriber;
+
+/**
+ * The state of one lock name in one client.
+ *
+ * <pre>
+ * waiters | seat  | lease  | decision after every event
+ * --------+-------+--------+----------------------------------------------------------------
+ * none    | taken | any    | leave the seat
+ * none    | none  | none   | end this object
+ * some    | none  | none   | take a seat, and send an attempt
+ * some    | none  | held   | take a seat when the batch of local hand-offs ends (F11)
+ * some    | none  | ending | wait until the work is cancelled and the release is sent (B7)
+ * some    | due   | any    | send the next attempt
+ * any     | any   | any    | if the client is closing, fail the waiters and lose the lease (C7)
+ * </pre>
+ *
+ * <p>Each event is one {@link Step} under this object's monitor, the only one for the lock name. The event changes the
+ * {@link Waiters}, the {@link Seat} or the {@link NamedLease}; then {@link #decide} applies the table. Calls to
+ * subscribers, drivers and schedulers are effects of the step, and run after the monitor is released.
+ */
+final class NamedLock extends TimerEntry {
+    /** The request that created this object. All waiters share its lock name and lease time. */
+    final LockRequest terms;
+
+    final BackendSession session;
+    private final ClientRuntime runtime;
+    private final boolean singleTry;
+
+    private final Waiters waiters;
+    private @Nullable Seat seat;
+    private @Nullable NamedLease lease;
+    private int returnedGrants;
+    private boolean hadSeat;
+    private boolean ended;
+
+    NamedLock(BackendSession session, LockRequest terms, boolean singleTry) {
+        this.session = session;
+        this.terms = terms;
+        this.singleTry = singleTry;
+        runtime = session.runtime;
+        waiters = new Waiters(runtime.waiterLimit);
+    }
+
+    // Steps and decisions
+
+    private void step(Consumer<Step> event) {
+        apply(event).run(runtime);
+    }
+
+    private void stepOnTimer(Consumer<Step> event) {
+        apply(event).runOnSignalThread(runtime.signalThreads);
+    }
+
+    private Step apply(Consumer<Step> event) {
+        Step step = new Step(runtime.clock.read());
+        synchronized (this) {
+            loseIfInvalid(step);
+            event.accept(step);
+            decide(step);
+        }
+        return step;
+    }
+
+    /** Takes a step without an event, to notice that the lease has expired or that the client is closing. */
+    void refresh() {
+        step(step -> {});
+    }
+
+    private void decide(Step step) {
+        if (runtime.isClosing()) {
+            waiters.endAll(waiter -> waiter.fail(new LockClientDisposedException(terms.name())), step);
+            lose(Reason.DISPOSED, step);
+        }
+        AcquireSubscription first = waiters.first();
+        if (first != null) {
+            askBackend(first, step);
+        } else {
+            leaveSeat(step);
+            endIfUnused(step);
+        }
+        updateTimer(step);
+    }
+
+    private void askBackend(AcquireSubscription first, Step step) {
+        if (seat == null && (lease == null || lease.batchEndsIn(step) <= 0)) {
+            takeSeat(first);
+        }
+        if (seat != null && seat.dueIn(step) <= 0) {
+            seat.send(this, first, Math.min(waiters.size(), runtime.options.localHandOffLeases()), step);
+        }
+    }
+
+    private void takeSeat(AcquireSubscription first) {
+        // Each seat needs its own holder, because the compensation of an earlier seat may still be pending.
+        Holder holder = hadSeat ? runtime.holders.next() : first.holder();
+        hadSeat = true;
+        seat = new Seat(session, terms, holder, !singleTry && session.hasQueue());
+        if (seat.queues) {
+            session.signals.addSeat(holder, this); // before the first attempt, because a signal can overtake its reply
+        }
+    }
+
+    private void leaveSeat(Step step) {
+        if (seat != null) {
+            session.signals.removeSeat(seat.holder);
+            seat.leave(step);
+            seat = null;
+        }
+    }
+
+    private void endIfUnused(Step step) {
+        if (lease == null && !ended) {
+            ended = true;
+            session.locks.remove(this, step);
+        }
+    }
+
+    private void updateTimer(Step step) {
+        long delay = lease == null ? Step.NEVER : lease.dueIn(step);
+        if (seat != null) {
+            delay = Math.min(delay, seat.dueIn(step));
+        } else if (lease != null && !waiters.isEmpty()) {
+            delay = Math.min(delay, lease.batchEndsIn(step));
+        }
+        if (delay == Step.NEVER) {
+            runtime.timers.cancel(this);
+        } else {
+            runtime.timers.place(this, step.now + delay);
+        }
+    }
+
+    @Override
+    void onDue(long now) {
+        stepOnTimer(step -> {
+            if (lease != null && lease.startRenewalIfDue(step)) {
+                session.renewals.add(lease.grant, this, step.now);
+            }
+        });
+    }
+
+    // Events of a waiter
+
+    void join(AcquireSubscription waiter) {
+        step(step -> {
+            if (ended) {
+                step.send(() -> session.locks.join(waiter));
+            } else if (waiter.enter(this, returnedGrants)) {
+                waiters.add(waiter, lease != null, step);
+            }
+        });
+    }
+
+    void leave(AcquireSubscription waiter) {
+        step(step -> waiters.remove(waiter));
+    }
+
+    void onDeadline(AcquireSubscription waiter) {
+        stepOnTimer(step -> waiters.fail(waiter, deadlineError(waiter), step));
+    }
+
+    private LockException deadlineError(AcquireSubscription waiter) {
+        if (seat == null) {
+            return new LockTimeoutException(terms.name(), waiter.request.waitTime(), null);
+        }
+        boolean waitedForLease = lease != null || returnedGrants != waiter.returnedGrantsAtJoin;
+        return seat.deadlineError(waiter.request.waitTime(), waitedForLease);
+    }
+
+    // Events of the seat
+
+    void onGranted(Attempt attempt, Grant grant) {
+        step(step -> {
+            if (!grant.isValid(attempt.request(), step)) {
+                failAttempt(attempt, BackendErrors.lateGrant(terms.name()), step);
+            } else if (attempt.seat.onGranted(attempt, step)) {
+                accept(grant, GrantPath.ATTEMPT, step);
+            }
+        });
+    }
+
+    void onBusy(Attempt attempt, AttemptResult reply) {
+        step(step -> {
+            if (!attempt.seat.onBusy(attempt, reply, step)) {
+                return;
+            }
+            if (singleTry) {
+                waiters.endAll(AcquireSubscription::completeEmpty, step);
+            } else {
+                waiters.countFirst(step);
+                step.send(session.signals::listenForTurns);
+            }
+        });
+    }
+
+    void onFailure(Attempt attempt, LockBackendException failure) {
+        step(step -> failAttempt(attempt, failure, step));
+    }
+
+    private void failAttempt(Attempt attempt, LockBackendException failure, Step step) {
+        if (attempt.seat.onFailure(attempt, failure, step) && (singleTry || !failure.isTransient())) {
+            waiters.endAll(waiter -> waiter.fail(failure), step);
+        }
+    }
+
+    void onTurn(Holder holder) {
+        step(step -> {
+            if (seat != null && seat.holder.equals(holder)) {
+                seat.wake();
+            }
+        });
+    }
+
+    void onHandOff(WaitSignal.HandOff signal) {
+        step(step -> {
+            Grant grant = seat != null && seat.holder.equals(signal.holder()) ? seat.onHandOff(signal, step) : null;
+            if (grant != null) {
+                accept(grant, GrantPath.HAND_OFF, step);
+            }
+        });
+    }
+
+    private void accept(Grant grant, GrantPath path, Step step) {
+        // A new grant proves that the old one has ended, even before the backend says so. (B7)
+        lose(Reason.TAKEN, step);
+        AcquireSubscription next = claimNext(grant, step);
+        if (next == null) {
+            leaveSeat(step); // returns the grant
+            return;
+        }
+        session.signals.removeSeat(grant.holder);
+        seat = null;
+        session.signals.addGrant(grant, this, step);
+        startLease(next, grant, path, step);
+    }
+
+    private @Nullable AcquireSubscription claimNext(Grant grant, Step step) {
+        return runtime.isClosing() ? null : waiters.claimNext(grant, step);
+    }
+
+    private void startLease(AcquireSubscription waiter, Grant grant, GrantPath path, Step step) {
+        lease = new NamedLease(this, grant, waiter, step);
+        step.signal(new Delivery(waiter, lease, path));
+    }
+
+    // Events of the grant
+
+    void onRenewed(RenewalResult.Renewed reply, LeaseClock.Timestamp sent) {
+        stepForGrant(reply.holder(), (current, step) -> {
+            current.onRenewed(reply, sent);
+            loseIfInvalid(step);
+        });
+    }
+
+    void onRenewalFailed(Holder holder, Throwable failure) {
+        stepForGrant(holder, (current, step) -> current.onRenewalFailed(failure, step));
+    }
+
+    void onTaken(Holder holder) {
+        stepForGrant(holder, (current, step) -> lose(Reason.TAKEN, step));
+    }
+
+    void onContended(Holder holder) {
+        stepForGrant(holder, (current, step) -> current.grant.markContended());
+    }
+
+    /** Applies an event to the grant's current lease, which a hand-off may have replaced since the request. (F10) */
+    private void stepForGrant(Holder holder, BiConsumer<NamedLease, Step> event) {
+        step(step -> {
+            if (lease != null && lease.grant.holder.equals(holder)) {
+                event.accept(lease, step);
+            }
+        });
+    }
+
+    // The end of a lease
+
+    /** Ends the lease first and passes the lock on in a second step, so that a loss in between stops a hand-off. */
+    void release(NamedLease released, CoreSubscriber<? super Boolean> caller) {
+        step(step -> {
+            if (released.markReleased()) {
+                step.signal(() -> passOn(released, caller));
+            } else {
+                step.signal(() -> released.subscribeToResult(caller));
+            }
+        });
+    }
+
+    private void passOn(NamedLease released, CoreSubscriber<? super Boolean> caller) {
+        released.signalRelease();
+        step(step -> {
+            // The caller comes first, because the next holder's work may take long.
+            step.signal(() -> released.subscribeToResult(caller));
+            AcquireSubscription next = released.mayHandOff(step) ? claimNext(released.grant, step) : null;
+            if (next == null) {
+                returnGrant(released, released.releaseTask(step), step);
+            } else {
+                step.send(released::confirmHandOff);
+                startLease(next, released.grant, GrantPath.LOCAL_HAND_OFF, step);
+            }
+        });
+    }
+
+    private void loseIfInvalid(Step step) {
+        Reason reason = lease == null ? null : lease.lossReason(step.now, step.wallAhead);
+        if (reason != null) {
+            lose(reason, step);
+        }
+    }
+
+    private void lose(Reason reason, Step step) {
+        NamedLease lost = lease;
+        LeaseLoss loss = lost == null ? null : lost.markLost(reason, step);
+        if (lost != null && loss != null) {
+            step.signalInBackground(() -> afterLoss(lost, loss));
+        }
+    }
+
+    /** Cancels the work before it returns the grant, so that no other holder starts earlier. (B7) */
+    private void afterLoss(NamedLease lost, LeaseLoss loss) {
+        lost.signalLoss(loss);
+        step(step -> returnGrant(lost, loss.reason() == Reason.TAKEN ? null : lost.compensation(step), step));
+    }
+
+    /** Keeps the state "ending" until the release is sent, so that the next attempt cannot overtake it. */
+    private void returnGrant(NamedLease last, @Nullable ReleaseTask release, Step step) {
+        last.grant.end();
+        session.signals.removeGrant(last.grant.holder);
+        step.send(() -> {
+            if (release != null) {
+                release.start();
+            }
+            onGrantReturned(last);
+        });
+    }
+
+    private void onGrantReturned(NamedLease last) {
+        step(step -> {
+            if (lease == last) {
+                lease = null;
+                returnedGrants++;
+            }
+        });
+    }
+}

@@ -1,0 +1,178 @@
+package io.reactivelock.internal;
+
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockException;
+import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.WaitSignal;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of one {@link NamedLock} at the backend, under one holder. Guarded by the lock's monitor.
+ *
+ * <pre>
+ * event           | attempt pending              | parked                   | left, attempt pending
+ * ----------------+------------------------------+--------------------------+-----------------------------
+ * granted         | the lock accepts the grant   | -                        | return the grant
+ * held by another | park                         | -                        | leave the backend's queue
+ * error, no reply | park                         | -                        | return a possible grant (A4)
+ * turn            | ask again after the reply    | ask                      | -
+ * hand-off        | ask again after the reply    | grant if dated, else ask | -
+ * timer           | -                            | ask                      | -
+ * leave           | await the reply (A3)         | compensate               | -
+ * </pre>
+ */
+final class Seat {
+    final Holder holder;
+
+    /** Whether an attempt that finds the lock held leaves an entry in the backend's queue. */
+    final boolean queues;
+
+    private final BackendSession session;
+    private final LockRequest terms;
+
+    private @Nullable Attempt pending;
+    private long parkedUntil;
+    private int retries;
+
+    /** Whether to ask without a delay: the seat is new, or a signal arrived after the last attempt was sent. */
+    private boolean woken = true;
+
+    /** Whether the backend may have a queue entry or a grant for this holder. */
+    private boolean needsCompensation;
+
+    private boolean left;
+
+    // The last reply
+    private @Nullable LockBackendException failure;
+    private boolean foundHeld;
+    private @Nullable Duration heldFor;
+    private @Nullable ServerTimeSample serverTime;
+
+    Seat(BackendSession session, LockRequest terms, Holder holder, boolean queues) {
+        this.session = session;
+        this.terms = terms;
+        this.holder = holder;
+        this.queues = queues;
+    }
+
+    /** Returns the delay until the next attempt. */
+    long dueIn(Step step) {
+        if (pending != null) {
+            return Step.NEVER;
+        }
+        return woken ? 0 : parkedUntil - step.now;
+    }
+
+    /** Sends an attempt on the terms of the first waiter, with a token for each possible local hand-off. */
+    void send(NamedLock lock, AcquireSubscription first, int tokens, Step step) {
+        woken = false;
+        pending = new Attempt(lock, this, first, tokens);
+        step.send(pending);
+    }
+
+    void wake() {
+        woken = true;
+    }
+
+    /** Returns the pushed grant, or null if an attempt must confirm it first. (F9) */
+    @Nullable
+    Grant onHandOff(WaitSignal.HandOff signal, Step step) {
+        woken = true;
+        return pending == null && serverTime != null ? serverTime.date(signal, step) : null;
+    }
+
+    /** Returns whether the lock still wants this reply, as {@link #onBusy} and {@link #onFailure} do. */
+    boolean onGranted(Attempt attempt, Step step) {
+        return settle(attempt, true, step);
+    }
+
+    boolean onBusy(Attempt attempt, AttemptResult reply, Step step) {
+        if (!settle(attempt, queues, step)) {
+            return false;
+        }
+        failure = null;
+        foundHeld = true;
+        if (reply instanceof AttemptResult.Queued queued) {
+            parkInQueue(attempt, queued, step);
+        } else if (reply instanceof AttemptResult.Busy busy) {
+            parkAndPoll(busy, step);
+        }
+        return true;
+    }
+
+    /** Parks until a signal arrives, but not forever, because signals can be lost. (F1, F2) */
+    private void parkInQueue(Attempt attempt, AttemptResult.Queued reply, Step step) {
+        heldFor = reply.remaining();
+        serverTime = attempt.sample(reply.serverTime());
+        parkedUntil = step.now + BackOff.together(step.now, backOff().queued(reply.checkAfter(), heldFor));
+    }
+
+    private void parkAndPoll(AttemptResult.Busy reply, Step step) {
+        heldFor = reply.remaining();
+        serverTime = null;
+        long delay = queues
+                ? backOff().queued(session.runtime.options.maxBackOff(), heldFor)
+                : backOff().polling(retries++, heldFor);
+        parkedUntil = step.now + delay;
+    }
+
+    boolean onFailure(Attempt attempt, LockBackendException error, Step step) {
+        if (!settle(attempt, error.isOutcomeUnknown(), step)) {
+            return false;
+        }
+        failure = error;
+        serverTime = null;
+        parkedUntil = step.now + backOff().polling(retries++);
+        return true;
+    }
+
+    private BackOff backOff() {
+        return session.runtime.backOff;
+    }
+
+    private boolean settle(Attempt attempt, boolean hadEffect, Step step) {
+        if (attempt != pending) {
+            return false; // the attempt has timed out
+        }
+        pending = null;
+        needsCompensation |= hadEffect;
+        if (left) {
+            compensate(step);
+            step.send(session.runtime.pendingWork::exit);
+        }
+        return !left;
+    }
+
+    /** Gives the seat up. A pending attempt is awaited, so that the compensation cannot overtake it. (A3) */
+    void leave(Step step) {
+        left = true;
+        if (pending == null) {
+            compensate(step);
+        } else {
+            session.runtime.pendingWork.enter();
+        }
+    }
+
+    private void compensate(Step step) {
+        if (needsCompensation) {
+            step.send(ReleaseTask.compensation(session, terms, holder, step.now, step.now)::start);
+        }
+    }
+
+    /**
+     * Explains why a waiter got no lease within its wait time. A silent backend is an unknown outcome, unless the
+     * waiter spent part of that time behind a lease of this client. (A4)
+     */
+    LockException deadlineError(Duration waitTime, boolean waitedForLease) {
+        if (failure != null) {
+            return failure;
+        }
+        return foundHeld || waitedForLease
+                ? new LockTimeoutException(terms.name(), waitTime, heldFor)
+                : BackendErrors.noReply(terms.name(), waitTime, session.hasReplied());
+    }
+}

@@ -1,0 +1,89 @@
+package io.reactivelock.internal;
+
+import io.reactivelock.LockException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The acquires that wait for one {@link NamedLock}, in their order of arrival. Guarded by the lock's monitor. */
+final class Waiters {
+    private final LinkedDeque<AcquireSubscription> queue = new LinkedDeque<>();
+    private final WaiterLimit limit;
+
+    Waiters(WaiterLimit limit) {
+        this.limit = limit;
+    }
+
+    @Nullable
+    AcquireSubscription first() {
+        return queue.first();
+    }
+
+    int size() {
+        return queue.size();
+    }
+
+    boolean isEmpty() {
+        return queue.size() == 0;
+    }
+
+    /** Appends a waiter. The only waiter of a lock that may be free counts after the backend's reply. */
+    void add(AcquireSubscription waiter, boolean behindLease, Step step) {
+        waiter.node = queue.add(waiter);
+        if (behindLease || queue.size() > 1) {
+            count(waiter, step);
+        }
+    }
+
+    void countFirst(Step step) {
+        AcquireSubscription first = queue.first();
+        if (first != null && !first.counted) {
+            count(first, step);
+        }
+    }
+
+    /** Counts the waiter against {@code maxWaiters}, or fails it. (F7) */
+    private void count(AcquireSubscription waiter, Step step) {
+        if (limit.enter()) {
+            waiter.counted = true;
+            step.signal(waiter::onQueued);
+        } else {
+            fail(waiter, limit.exceeded(waiter.name()), step);
+        }
+    }
+
+    /** Removes the waiter if it is still queued. */
+    void remove(AcquireSubscription waiter) {
+        if (waiter.node != null) {
+            queue.remove(waiter.node);
+            waiter.node = null;
+            if (waiter.counted) {
+                limit.exit();
+            }
+        }
+    }
+
+    /** Removes the waiter within the step, so that no further attempt is sent for it. */
+    void fail(AcquireSubscription waiter, LockException error, Step step) {
+        remove(waiter);
+        step.signal(() -> waiter.fail(error));
+    }
+
+    void endAll(Consumer<AcquireSubscription> end, Step step) {
+        List<AcquireSubscription> all = queue.copy();
+        all.forEach(this::remove);
+        step.signal(() -> all.forEach(end));
+    }
+
+    /** Removes and returns the first waiter that was not cancelled, or null if the grant does not suit that waiter. */
+    @Nullable
+    AcquireSubscription claimNext(Grant grant, Step step) {
+        for (AcquireSubscription next = first(); next != null && grant.suits(next.request, step); next = first()) {
+            remove(next);
+            if (next.claim()) {
+                return next;
+            }
+        }
+        return null;
+    }
+}
