@@ -3,10 +3,13 @@ package io.reactivelock.postgresql;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.sql.internal.ForeignTransactionException;
+import io.reactivelock.sql.internal.NoConnectionException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Classifies failures of the driver, the pool and PostgreSQL as transient, permanent or of unknown outcome. */
@@ -24,6 +27,18 @@ final class PostgresErrors {
     private static final Set<String> CLOSED_IDLE = Set.of("25P03", "57P03", "57P05");
 
     private PostgresErrors() {}
+
+    /** Classifies any failure of a call. */
+    static LockBackendException of(String what, Throwable error, Duration timeout) {
+        if (error instanceof NoConnectionException) {
+            Throwable cause = error.getCause();
+            return cause == null ? noConnection(what, timeout) : ofConnecting(what, cause);
+        }
+        if (error instanceof ForeignTransactionException) {
+            return foreignTransaction(what);
+        }
+        return error instanceof TimeoutException ? noReply(what, timeout) : ofStatement(what, error);
+    }
 
     /** Classifies a failure to connect. No statement was sent. */
     static LockBackendException ofConnecting(String what, Throwable error) {
@@ -45,7 +60,7 @@ final class PostgresErrors {
         };
     }
 
-    static LockBackendException noConnection(String what, Duration within) {
+    private static LockBackendException noConnection(String what, Duration within) {
         return new LockBackendException(
                 what,
                 Kind.TRANSIENT,
@@ -55,7 +70,7 @@ final class PostgresErrors {
     }
 
     /** Returns a transient error: the connection is closed without a commit, so the statement had no effect. */
-    static LockBackendException foreignTransaction(String what) {
+    private static LockBackendException foreignTransaction(String what) {
         return new LockBackendException(
                 what,
                 Kind.TRANSIENT,
@@ -115,7 +130,7 @@ final class PostgresErrors {
         };
     }
 
-    static LockBackendException noReply(String what, Duration within) {
+    private static LockBackendException noReply(String what, Duration within) {
         return new LockBackendException(
                 what, Kind.UNKNOWN, "no reply from PostgreSQL within " + within.toMillis() + " ms", null);
     }

@@ -13,7 +13,6 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.PooledConnections;
-import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -71,8 +70,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     private final Duration claimTime;
     private final Duration replyTimeout;
     private final String channel;
-    private final ReplyTimeouts timeouts;
-    private final OwnConnection own;
+    private final PostgresConnections connections;
     private final PostgresSignals signals;
 
     private PostgresLockBackend(
@@ -82,9 +80,8 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         this.claimTime = claimTime;
         this.replyTimeout = replyTimeout;
         this.channel = "reactive_lock_" + UUID.randomUUID().toString().replace("-", "");
-        this.timeouts = new ReplyTimeouts(replyTimeout);
-        this.own = new OwnConnection(direct, timeouts);
-        this.signals = new PostgresSignals(own, pool, channel, claimTime, KEEP_ALIVE);
+        this.connections = new PostgresConnections(pool, direct, replyTimeout);
+        this.signals = new PostgresSignals(connections, channel, claimTime, KEEP_ALIVE);
     }
 
     /**
@@ -214,7 +211,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         if (renewals.isEmpty()) {
             return Flux.empty();
         }
-        return results(renewals, own.call(LockCalls.renew(renewals)));
+        return results(renewals, connections.onDedicated(LockCalls.renew(renewals)));
     }
 
     static Flux<RenewalResult> results(List<Renewal> renewals, Mono<List<Holder>> goOn) {
@@ -240,8 +237,8 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         return call(LockCalls.leave(name, holder)).then();
     }
 
-    <T> Mono<List<T>> call(SqlCall<T> call) {
-        return PoolCall.of(pool, timeouts, call);
+    private <T> Mono<List<T>> call(SqlCall<T> call) {
+        return connections.onPool(call);
     }
 
     @Override
@@ -251,12 +248,12 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockNotes> notes() {
-        return Optional.of(new PostgresNotes(pool, timeouts));
+        return Optional.of(new PostgresNotes(connections));
     }
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new PostgresPermits(this, own, channel, claimTime));
+        return Optional.of(new PostgresPermits(this, connections, channel, claimTime));
     }
 
     @Override
@@ -276,7 +273,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<Void> connect() {
-        return own.call(LockCalls.ping()).then(ping());
+        return connections.onDedicated(LockCalls.ping()).then(ping());
     }
 
     @Override
@@ -287,6 +284,6 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     /** Closes the dedicated connection. The pool stays open, and calls that use only the pool keep working. */
     @Override
     public Mono<Void> close() {
-        return own.close();
+        return connections.close();
     }
 }

@@ -1,10 +1,8 @@
 package io.reactivelock.postgresql;
 
-import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Readable;
 import io.reactivelock.spi.LockNote;
 import io.reactivelock.spi.LockNotes;
-import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.List;
@@ -16,12 +14,10 @@ final class PostgresNotes implements LockNotes {
             + " $3::pg_catalog.text, $4::pg_catalog.int8)";
     private static final String READ = "SELECT * FROM reactive_lock_read_note($1::pg_catalog.text)";
 
-    private final ConnectionFactory pool;
-    private final ReplyTimeouts timeouts;
+    private final PostgresConnections connections;
 
-    PostgresNotes(ConnectionFactory pool, ReplyTimeouts timeouts) {
-        this.pool = pool;
-        this.timeouts = timeouts;
+    PostgresNotes(PostgresConnections connections) {
+        this.connections = connections;
     }
 
     @Override
@@ -36,7 +32,8 @@ final class PostgresNotes implements LockNotes {
     }
 
     private <T> Mono<T> call(SqlCall<T> call) {
-        return PoolCall.of(pool, timeouts, call)
+        return connections
+                .onPool(call)
                 .flatMap(rows -> Mono.justOrEmpty(rows.stream().findFirst()));
     }
 

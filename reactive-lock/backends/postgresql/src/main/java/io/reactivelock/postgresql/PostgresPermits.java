@@ -28,13 +28,13 @@ final class PostgresPermits implements LockBackend, WaitQueue {
             "SELECT * FROM reactive_lock_permit_renew($1::pg_catalog.text[], $2::pg_catalog.uuid[], $3::pg_catalog.int8[])";
 
     private final PostgresLockBackend locks;
-    private final OwnConnection own;
+    private final PostgresConnections connections;
     private final String channel;
     private final Duration claimTime;
 
-    PostgresPermits(PostgresLockBackend locks, OwnConnection own, String channel, Duration claimTime) {
+    PostgresPermits(PostgresLockBackend locks, PostgresConnections connections, String channel, Duration claimTime) {
         this.locks = locks;
-        this.own = own;
+        this.connections = connections;
         this.channel = channel;
         this.claimTime = claimTime;
     }
@@ -61,7 +61,8 @@ final class PostgresPermits implements LockBackend, WaitQueue {
                 command.tokenAbove(),
                 command.permits().count(),
                 command.permits().limit());
-        return locks.call(new SqlCall<>(
+        return connections
+                .onPool(new SqlCall<>(
                         command.name(),
                         ACQUIRE,
                         parameters,
@@ -73,13 +74,14 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
         return renewals.isEmpty()
                 ? Flux.empty()
-                : PostgresLockBackend.results(renewals, own.call(LockCalls.renew(RENEW, renewals)));
+                : PostgresLockBackend.results(renewals, connections.onDedicated(LockCalls.renew(RENEW, renewals)));
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
         List<Object> parameters = List.of(name, LockCalls.uuid(holder));
-        return locks.call(new SqlCall<>(name, RELEASE, parameters, row -> LockCalls.value(row, 0, Boolean.class)))
+        return connections
+                .onPool(new SqlCall<>(name, RELEASE, parameters, row -> LockCalls.value(row, 0, Boolean.class)))
                 .map(rows -> rows.get(0));
     }
 

@@ -3,12 +3,10 @@ package io.reactivelock.postgresql;
 import io.r2dbc.postgresql.api.Notification;
 import io.r2dbc.postgresql.api.PostgresqlConnection;
 import io.r2dbc.spi.Connection;
-import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.PooledConnections;
-import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
@@ -23,12 +21,10 @@ import reactor.util.Loggers;
 final class PostgresSignals {
     private static final Logger LOG = Loggers.getLogger(PostgresSignals.class);
 
-    private final OwnConnection own;
-    private final ConnectionFactory pool;
+    private final PostgresConnections connections;
     private final String channel;
     private final Duration patience;
     private final Duration keepAlive;
-    private final ReplyTimeouts probes;
     private final AtomicBoolean told = new AtomicBoolean();
     private volatile boolean deaf;
 
@@ -36,13 +32,11 @@ final class PostgresSignals {
      * @param patience the longest delay after which a notification of a hand-off is still useful
      * @param keepAlive the time between checks of the listening connection
      */
-    PostgresSignals(OwnConnection own, ConnectionFactory pool, String channel, Duration patience, Duration keepAlive) {
-        this.own = own;
-        this.pool = pool;
+    PostgresSignals(PostgresConnections connections, String channel, Duration patience, Duration keepAlive) {
+        this.connections = connections;
         this.channel = channel;
         this.patience = patience;
         this.keepAlive = keepAlive;
-        this.probes = new ReplyTimeouts(patience);
     }
 
     /** Returns whether notifications are known not to arrive, as behind a pooler in transaction mode. */
@@ -55,7 +49,8 @@ final class PostgresSignals {
      * connection. Cancelling does not stop listening, because there may be other subscribers.
      */
     Flux<WaitSignal> signals() {
-        return own.get(PostgresErrors.NO_LOCK)
+        return connections
+                .dedicated()
                 .flatMapMany(this::listen)
                 .onErrorMap(e -> PostgresErrors.ofStatement(PostgresErrors.NO_LOCK, e))
                 .publishOn(Schedulers.parallel());
@@ -72,7 +67,8 @@ final class PostgresSignals {
                 .filter(notification -> notification.getName().equals(channel))
                 .concatMap(notification -> read(notification, heard))
                 .concatWith(Mono.error(() -> new IllegalStateException("the connection was closed")));
-        return own.call(connection, LockCalls.listen(channel))
+        return connections
+                .onDedicated(connection, LockCalls.listen(channel))
                 .thenMany(Flux.merge(
                         signals,
                         Mono.just(new WaitSignal.Recheck()),
@@ -84,14 +80,15 @@ final class PostgresSignals {
     /** A client with only waiters sends no renewals, so nothing else would show that it listens to a demoted server. */
     private Flux<WaitSignal> keepAlive(Connection connection) {
         return Mono.delay(keepAlive)
-                .then(own.call(connection, LockCalls.requireWritable()))
+                .then(connections.onDedicated(connection, LockCalls.requireWritable()))
                 .repeat()
                 .thenMany(Flux.empty());
     }
 
     /** Sends a test notification from another session. Behind a pooler, a session still receives its own. */
     private Mono<Void> probe(AtomicBoolean heard) {
-        return PoolCall.of(pool, probes, LockCalls.probe(channel))
+        return connections
+                .onPool(LockCalls.probe(channel))
                 .then(Mono.delay(patience))
                 .doOnNext(late -> {
                     if (!heard.get()) {

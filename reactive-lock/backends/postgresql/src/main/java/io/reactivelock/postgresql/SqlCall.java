@@ -32,11 +32,15 @@ record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? s
     /** Sends the statement and reads the whole reply, because only its end confirms the commit. */
     Mono<List<T>> on(Connection connection) {
         Flux<T> rows = sent(connection);
-        // A statement that has waited for a row must see the row's latest version.
-        return (IsolationLevel.READ_COMMITTED.equals(connection.getTransactionIsolationLevel())
-                        ? rows
-                        : Flux.mergeSequential(command(connection, BEGIN), rows, command(connection, "COMMIT")))
+        return (needsTransaction(connection)
+                        ? Flux.mergeSequential(command(connection, BEGIN), rows, command(connection, "COMMIT"))
+                        : rows)
                 .collectList();
+    }
+
+    /** A statement that has waited for a row must see the row's latest version, which needs READ COMMITTED. */
+    static boolean needsTransaction(Connection connection) {
+        return !IsolationLevel.READ_COMMITTED.equals(connection.getTransactionIsolationLevel());
     }
 
     private Flux<T> sent(Connection connection) {

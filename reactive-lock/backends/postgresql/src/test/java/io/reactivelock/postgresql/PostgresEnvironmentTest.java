@@ -19,13 +19,13 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.RenewalResult;
-import io.reactivelock.sql.internal.ReplyTimeouts;
 import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.PostgresServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -116,6 +116,40 @@ class PostgresEnvironmentTest {
     }
 
     @Test
+    @DisplayName("A4, A7: under a serializable default, a failure inside the call's own transaction keeps its kind")
+    void failureInOwnTransaction() {
+        PostgresLockBackend backend = with(Map.of("default_transaction_isolation", "serializable"));
+        fixture.execute("CREATE FUNCTION die() RETURNS trigger LANGUAGE plpgsql AS"
+                + " $$ BEGIN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60); RETURN NEW; END $$;"
+                + " CREATE CONSTRAINT TRIGGER die AFTER INSERT ON reactive_lock INITIALLY DEFERRED"
+                + " FOR EACH ROW EXECUTE FUNCTION die()");
+        assertFailure(backend.tryAcquire(command("a", holder())), Kind.UNKNOWN, "no reply");
+
+        fixture.execute("DROP TABLE reactive_lock CASCADE");
+        assertFailure(backend.tryAcquire(command("a", holder())), Kind.PERMANENT, "createSchema");
+        backend.close().block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("G7: without a pool, a call closes its connection outside the driver's signal")
+    void closesOutsideTheSignal() {
+        List<Thread> closers = new CopyOnWriteArrayList<>();
+        ConnectionFactory unpooled = new Opaque(fixture.factory(), method -> {
+            if (method.getName().equals("close")) {
+                closers.add(Thread.currentThread());
+            }
+        });
+
+        PostgresLockBackend.create(unpooled).replyTimeout(PATIENCE).ping().block(PATIENCE);
+
+        assertThat(closers)
+                .singleElement()
+                .extracting(Thread::getName)
+                .asString()
+                .startsWith("parallel-");
+    }
+
+    @Test
     @DisplayName("a wait that the role's time-out ends is a transient failure")
     void timeouts() {
         fixture.tryAcquire("a", holder());
@@ -183,18 +217,18 @@ class PostgresEnvironmentTest {
     @Test
     @DisplayName("G10: a connection that only listens is replaced after its session became read-only")
     void demotedListener() {
-        OwnConnection own = new OwnConnection(fixture.factory(), new ReplyTimeouts(PATIENCE));
-        PostgresSignals signals =
-                new PostgresSignals(own, fixture.pool, fixture.schema, PATIENCE, Duration.ofMillis(10));
-        get(own.call(new SqlCall<>("", "SET default_transaction_read_only = on", List.of(), row -> true)));
+        PostgresConnections connections = new PostgresConnections(fixture.pool, fixture.factory(), PATIENCE);
+        PostgresSignals signals = new PostgresSignals(connections, fixture.schema, PATIENCE, Duration.ofMillis(10));
+        get(connections.onDedicated(
+                new SqlCall<>("", "SET default_transaction_read_only = on", List.of(), row -> true)));
 
         StepVerifier.create(signals.signals())
                 .thenConsumeWhile(signal -> true)
                 .expectError(LockBackendException.class)
                 .verify(PATIENCE);
 
-        assertThat(get(own.call(LockCalls.requireWritable()))).isEmpty();
-        own.close().block(PATIENCE);
+        assertThat(get(connections.onDedicated(LockCalls.requireWritable()))).isEmpty();
+        connections.close().block(PATIENCE);
     }
 
     @Test

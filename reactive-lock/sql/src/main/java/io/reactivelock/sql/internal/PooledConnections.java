@@ -5,9 +5,14 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Wrapped;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+import reactor.util.context.Context;
 
 /** Access to the driver below a pool. R2DBC has no method that removes a connection from its pool. */
 public final class PooledConnections {
+    private static final Logger LOG = Loggers.getLogger(PooledConnections.class);
+
     private PooledConnections() {}
 
     /** Returns the driver's connection below pools and other wrappers. */
@@ -26,33 +31,66 @@ public final class PooledConnections {
 
     /**
      * Closes a broken connection permanently. The driver's connection is closed first, so the pool drops it on its
-     * return and resolves the host name again for the next one. Each step has a timeout, and both run even after an
-     * error or a cancel.
+     * return and resolves the host name again for the next one. Both steps run even after a cancel.
      */
-    public static Mono<Void> discard(Connection connection, ReplyTimeouts timeouts) {
-        Connection bare = bare(connection);
-        Mono<Void> closed = limited(closeInSignal(bare), timeouts);
-        if (bare == connection) {
-            return closed;
-        }
-        Mono<Void> returned = limited(closeInSignal(connection), timeouts);
-        return closed.onErrorResume(e -> returned.then(Mono.error(e)))
-                .then(returned)
-                .cache();
+    static Mono<Void> discard(Connection connection, ReplyTimeouts timeouts) {
+        return Mono.create(sink -> {
+            Context context = Context.of(sink.contextView());
+            Connection bare = bare(connection);
+            Runnable done = sink::success;
+            close(
+                    bare,
+                    timeouts,
+                    context,
+                    bare == connection ? done : () -> close(connection, timeouts, context, done));
+        });
+    }
+
+    /** Ends the session, so the server rolls back its transaction. The pool drops the connection on its return. */
+    static Mono<Void> abort(Connection connection, ReplyTimeouts timeouts) {
+        return discard(bare(connection), timeouts);
     }
 
     /**
-     * Closes a connection, or returns it to its pool, from within one of its own signals. A driver's connection is
-     * closed on another thread: r2dbc-postgresql spins in {@code close()} until it has stopped delivering buffered
-     * messages, so a close from within that delivery never returns.
+     * Closes a connection or returns it to its pool, and then runs the callback, at the latest after the timeout. The
+     * timeout does not cancel the close, because that would leave the socket open.
+     *
+     * <p>A driver's connection is closed on another thread. r2dbc-postgresql spins in {@code close()} until it has
+     * stopped delivering buffered messages, so a close from within that delivery never returns.
      */
-    public static Mono<Void> closeInSignal(Connection connection) {
-        Mono<Void> closed = Mono.defer(() -> Mono.from(connection.close()));
-        return bare(connection) == connection ? closed.subscribeOn(Schedulers.parallel()) : closed;
+    static void close(Connection connection, ReplyTimeouts timeouts, Context context, Runnable then) {
+        Mono<Void> close = Mono.defer(() -> Mono.from(connection.close()));
+        Closing closing = new Closing(timeouts, then);
+        (bare(connection) == connection ? close.subscribeOn(Schedulers.parallel()) : close)
+                .subscribe(null, closing::failed, closing::completed, context);
+        timeouts.begin(closing);
     }
 
-    private static Mono<Void> limited(Mono<Void> closing, ReplyTimeouts timeouts) {
-        // cache() keeps the timeout's cancel from the driver, which would leave the socket open
-        return timeouts.limit(closing.cache());
+    /** The wait for a close. A failure is only logged, because it must not hide the outcome of a statement. */
+    private static final class Closing extends ReplyTimeouts.Wait {
+        private final ReplyTimeouts timeouts;
+        private final Runnable then;
+
+        Closing(ReplyTimeouts timeouts, Runnable then) {
+            this.timeouts = timeouts;
+            this.then = then;
+        }
+
+        void completed() {
+            if (timeouts.end(this)) {
+                then.run();
+            }
+        }
+
+        void failed(Throwable error) {
+            LOG.warn("Could not close a database connection", error);
+            completed();
+        }
+
+        @Override
+        void expired() {
+            LOG.warn("A database connection did not close within {}", timeouts.length());
+            then.run();
+        }
     }
 }

@@ -1,12 +1,10 @@
 package io.reactivelock.sql.internal;
 
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoOperator;
+import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
 
 /**
@@ -26,13 +24,10 @@ final class ReplyLimit<T> extends MonoOperator<T, T> {
     }
 
     /** Terminates on the reply, the timeout or a cancel, whichever comes first. */
-    private static final class Limited<T> extends AtomicBoolean implements CoreSubscriber<T>, Subscription {
-        private static final long serialVersionUID = 1L;
-
-        private final transient CoreSubscriber<? super T> actual;
-        private final transient ReplyTimeouts timeouts;
-        private transient @Nullable Subscription source;
-        private transient volatile ReplyTimeouts.@Nullable Wait wait;
+    private static final class Limited<T> extends ReplyTimeouts.Wait implements CoreSubscriber<T>, Subscription {
+        private final CoreSubscriber<? super T> actual;
+        private final ReplyTimeouts timeouts;
+        private Subscription source = Operators.emptySubscription();
 
         Limited(CoreSubscriber<? super T> actual, ReplyTimeouts timeouts) {
             this.actual = actual;
@@ -48,25 +43,17 @@ final class ReplyLimit<T> extends MonoOperator<T, T> {
         public void onSubscribe(Subscription subscription) {
             source = subscription;
             actual.onSubscribe(this); // first, because a timeout must not precede onSubscribe
-            if (!get()) {
-                ReplyTimeouts.Wait begun = timeouts.begin(this::over);
-                wait = begun;
-                if (get()) { // end() ran concurrently and may have missed the wait
-                    timeouts.answered(begun);
-                }
-            }
+            timeouts.begin(this);
         }
 
         @Override
         public void request(long n) {
-            if (source != null) {
-                source.request(n);
-            }
+            source.request(n);
         }
 
         @Override
         public void onNext(T value) {
-            if (end()) {
+            if (timeouts.end(this)) {
                 actual.onNext(value);
                 actual.onComplete();
             }
@@ -74,43 +61,29 @@ final class ReplyLimit<T> extends MonoOperator<T, T> {
 
         @Override
         public void onError(Throwable error) {
-            if (end()) {
+            if (timeouts.end(this)) {
                 actual.onError(error);
             }
         }
 
         @Override
         public void onComplete() {
-            if (end()) {
+            if (timeouts.end(this)) {
                 actual.onComplete();
             }
         }
 
         @Override
         public void cancel() {
-            if (end() && source != null) {
+            if (timeouts.end(this)) {
                 source.cancel();
             }
         }
 
-        private void over() {
-            if (end()) {
-                if (source != null) {
-                    source.cancel();
-                }
-                actual.onError(new TimeoutException("no reply within " + timeouts.length()));
-            }
-        }
-
-        private boolean end() {
-            if (!compareAndSet(false, true)) {
-                return false;
-            }
-            ReplyTimeouts.Wait begun = wait;
-            if (begun != null) {
-                timeouts.answered(begun);
-            }
-            return true;
+        @Override
+        void expired() {
+            source.cancel();
+            actual.onError(timeouts.timeout());
         }
     }
 }

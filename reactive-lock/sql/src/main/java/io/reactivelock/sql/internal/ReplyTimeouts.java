@@ -2,6 +2,7 @@ package io.reactivelock.sql.internal;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -16,8 +17,11 @@ public final class ReplyTimeouts {
     private final Duration length;
     private final Scheduler scheduler = Schedulers.parallel();
 
-    /** The sentinel of the circular list. This object's monitor guards all links. */
-    private final Wait ends = new Wait(() -> {}, 0);
+    /** The sentinel of the circular list. This object's monitor guards the fields of all waits. */
+    private final Wait ends = new Wait() {
+        @Override
+        void expired() {}
+    };
 
     private boolean armed;
 
@@ -34,13 +38,23 @@ public final class ReplyTimeouts {
         return length;
     }
 
-    /** Begins a wait. The callback runs at its deadline, unless the wait is {@linkplain #answered answered} first. */
-    public Wait begin(Runnable over) {
-        Wait wait = new Wait(over, now() + length.toNanos());
-        if (append(wait)) {
+    TimeoutException timeout() {
+        return new TimeoutException("no reply within " + length);
+    }
+
+    /** Begins a wait, unless it has already ended. */
+    void begin(Wait wait) {
+        if (append(wait, now() + length.toNanos())) {
             arm(length.toNanos());
         }
-        return wait;
+    }
+
+    /** Ends a wait, and returns whether this call ended it. The deadline competes with all other callers. */
+    synchronized boolean end(Wait wait) {
+        boolean first = !wait.ended;
+        wait.ended = true;
+        wait.unlink();
+        return first;
     }
 
     private long now() {
@@ -55,7 +69,7 @@ public final class ReplyTimeouts {
         long now = now();
         try {
             for (Wait over = takeOver(now); over != null; over = takeOver(now)) {
-                over.call.run();
+                over.expired();
             }
         } finally { // an exception from one subscriber must not stop the other timeouts
             long next = nextAfter(now);
@@ -65,25 +79,21 @@ public final class ReplyTimeouts {
         }
     }
 
-    private synchronized boolean append(Wait wait) {
+    /** Returns whether the caller must arm the timer. */
+    private synchronized boolean append(Wait wait, long due) {
+        if (wait.ended) {
+            return false;
+        }
+        wait.due = due;
         wait.linkBetween(ends.previous, ends);
         boolean arm = !armed;
         armed = true;
         return arm;
     }
 
-    /** Ends a wait without running its callback. Idempotent. */
-    public synchronized void answered(Wait wait) {
-        wait.unlink();
-    }
-
     private synchronized @Nullable Wait takeOver(long now) {
         Wait oldest = ends.next;
-        if (oldest == ends || oldest.due - now > 0) {
-            return null;
-        }
-        oldest.unlink();
-        return oldest;
+        return oldest != ends && oldest.due - now <= 0 && end(oldest) ? oldest : null;
     }
 
     /** Returns the time until the next deadline, or disarms the timer and returns -1 if the list is empty. */
@@ -102,16 +112,14 @@ public final class ReplyTimeouts {
     }
 
     /** A node of the list. A wait outside the list links to itself. */
-    public static final class Wait {
-        private final Runnable call;
-        private final long due;
+    abstract static class Wait {
         private Wait previous = this;
         private Wait next = this;
+        private long due;
+        private boolean ended;
 
-        private Wait(Runnable call, long due) {
-            this.call = call;
-            this.due = due;
-        }
+        /** Runs at the deadline, unless the wait has ended before. */
+        abstract void expired();
 
         private void linkBetween(Wait before, Wait after) {
             previous = before;

@@ -9,55 +9,42 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
  * A runner of SQL Server statements that bounds all waits and removes broken connections from the pool. Thread-safe.
  * (G10)
  */
 public final class SqlServerConnections {
-    private static final Logger LOG = Loggers.getLogger(SqlServerConnections.class);
-
-    private final ConnectionFactory pool;
+    private final ConnectionLender lender;
     private final ReplyTimeouts timeouts;
     private final Duration lockTimeout;
     private final Duration connectTimeout;
 
     public SqlServerConnections(
             ConnectionFactory pool, Duration lockTimeout, Duration replyTimeout, Duration connectTimeout) {
-        this.pool = Objects.requireNonNull(pool, "pool");
         this.lockTimeout = lockTimeout;
         this.connectTimeout = connectTimeout;
         this.timeouts = new ReplyTimeouts(replyTimeout);
+        this.lender =
+                new ConnectionLender(Objects.requireNonNull(pool, "pool"), new ReplyTimeouts(connectTimeout), timeouts);
     }
 
     /** Lends a connection. A cancel discards it, because a statement or a transaction may still be open. */
     public <T> Mono<T> use(Function<Connection, Mono<T>> work) {
-        return Mono.defer(() -> {
-            AtomicBoolean connected = new AtomicBoolean();
-            return Mono.usingWhen(
-                            pool.create(),
-                            connection -> {
-                                connected.set(true);
-                                return work.apply(connection);
-                            },
-                            this::giveBack,
-                            (connection, e) ->
-                                    SqlServerFailure.endsConnection(e) ? discard(connection) : giveBack(connection),
-                            this::discard)
-                    // outside usingWhen, which returns a connection that arrives together with the timeout
-                    .timeout(
-                            Mono.delay(connectTimeout)
-                                    .filter(due -> !connected.get())
-                                    .switchIfEmpty(Mono.never()),
-                            Mono.error(() -> new R2dbcTimeoutException("no connection within " + connectTimeout)));
-        });
+        return lender.lend(borrowed -> borrowed.unlessCancelled(Mono.defer(() -> work.apply(borrowed.connection())))
+                        .doOnError(
+                                e -> borrowed.isCancelled() || SqlServerFailure.endsConnection(e),
+                                e -> borrowed.markUnusable()))
+                .onErrorMap(NoConnectionException.class, this::ofConnecting);
+    }
+
+    private Throwable ofConnecting(NoConnectionException failure) {
+        Throwable cause = failure.getCause();
+        return cause == null ? new R2dbcTimeoutException("no connection within " + connectTimeout) : cause;
     }
 
     /** Runs a statement with parameters. The driver sends it by {@code sp_executesql}, which undoes the {@code SET}. */
@@ -95,20 +82,6 @@ public final class SqlServerConnections {
 
     /** Ends the session, so the server rolls back its transaction. The pool drops the connection on its return. */
     public Mono<Void> abort(Connection connection) {
-        return discard(PooledConnections.bare(connection));
-    }
-
-    private Mono<Void> discard(Connection connection) {
-        return logged(PooledConnections.discard(connection, timeouts));
-    }
-
-    private Mono<Void> giveBack(Connection connection) {
-        return logged(timeouts.limit(Mono.from(connection.close()).cache()));
-    }
-
-    /** A failed close must not hide the statement's outcome. */
-    private static Mono<Void> logged(Mono<Void> close) {
-        return close.doOnError(e -> LOG.warn("Could not close a connection to SQL Server", e))
-                .onErrorComplete();
+        return PooledConnections.abort(connection, timeouts);
     }
 }

@@ -59,9 +59,12 @@ class ReplyTimeoutsTest {
     void aSubscriberThatThrowsEndsNoOtherWait() { // G8
         ReplyTimeouts timeouts = new ReplyTimeouts(Duration.ofMillis(1));
         Sinks.Empty<Void> told = Sinks.empty();
-        timeouts.begin(() -> {
-            told.tryEmitEmpty();
-            throw new IllegalStateException("as planned");
+        timeouts.begin(new ReplyTimeouts.Wait() {
+            @Override
+            void expired() {
+                told.tryEmitEmpty();
+                throw new IllegalStateException("as planned");
+            }
         });
         told.asMono().block(Duration.ofMinutes(2));
         StepVerifier.create(timeouts.limit(Mono.never())).expectError().verify(Duration.ofMinutes(2));

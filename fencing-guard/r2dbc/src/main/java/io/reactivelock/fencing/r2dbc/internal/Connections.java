@@ -5,8 +5,10 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.sql.internal.ConnectionLender;
+import io.reactivelock.sql.internal.ForeignTransactionException;
+import io.reactivelock.sql.internal.NoConnectionException;
 import io.reactivelock.sql.internal.ReplyTimeouts;
-import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -21,14 +23,14 @@ public final class Connections {
      */
     private static final int OTHERS = 10;
 
-    private final ConnectionFactory factory;
     private final FencingGuardOptions options;
     private final ReplyTimeouts timeouts;
+    private final ConnectionLender lender;
 
     public Connections(ConnectionFactory factory, FencingGuardOptions options) {
-        this.factory = factory;
         this.options = options;
         this.timeouts = new ReplyTimeouts(options.replyTimeout());
+        this.lender = new ConnectionLender(factory, timeouts, timeouts);
     }
 
     /** Bounds the wait for the reply to a statement on any connection, including the caller's. */
@@ -40,15 +42,15 @@ public final class Connections {
     public <T> Mono<T> ask(String what, Function<Connection, Mono<T>> statement) {
         return use(
                 what,
-                borrowed -> borrowed.inAutoCommit(Mono.defer(() -> statement.apply(borrowed.connection())))
-                        .onErrorMap(e -> R2dbcErrors.ERRORS.own(what, Stage.OPEN, e)));
+                session ->
+                        session.inAutoCommit(statement).onErrorMap(e -> R2dbcErrors.ERRORS.own(what, Stage.OPEN, e)));
     }
 
     /** Runs one auto-commit statement. */
     public <T> Mono<T> inOneStatement(String what, Function<Connection, Mono<T>> statement) {
         return use(
                 what,
-                borrowed -> borrowed.inAutoCommit(Mono.defer(() -> statement.apply(borrowed.connection())))
+                session -> session.inAutoCommit(statement)
                         .onErrorMap(e -> R2dbcErrors.ERRORS.ofUser(what, Stage.COMMIT, e)));
     }
 
@@ -59,10 +61,10 @@ public final class Connections {
     public <S> Mono<Void> inStatements(String what, S first, BiFunction<Connection, S, Mono<S>> statement) {
         return use(
                 what,
-                borrowed -> Mono.just(first)
-                        .expand(step -> borrowed.unlessCancelled(Mono.just(step))
-                                .flatMap(next -> borrowed.inAutoCommit(
-                                        Mono.defer(() -> statement.apply(borrowed.connection(), next)))))
+                session -> Mono.just(first)
+                        .expand(step -> session.borrowed()
+                                .unlessCancelled(Mono.just(step))
+                                .flatMap(next -> session.inAutoCommit(connection -> statement.apply(connection, next))))
                         .then()
                         .onErrorMap(e -> R2dbcErrors.ERRORS.own(what, Stage.COMMIT, e)));
     }
@@ -70,34 +72,11 @@ public final class Connections {
     /** Begins a transaction, runs the work if the form's opening emits true, and commits. */
     public <T> Mono<T> inTransaction(
             TransactionForm form, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return use(form.what(), borrowed -> transaction(form, borrowed, work));
-    }
-
-    private static <T> Mono<T> transaction(
-            TransactionForm form,
-            BorrowedConnection borrowed,
-            Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        Connection connection = borrowed.connection();
-        Mono<Boolean> opened = borrowed.open(form).onErrorMap(e -> R2dbcErrors.ERRORS.own(form.what(), Stage.OPEN, e));
-        // the work runs to completion, because a cancel after its first value would skip its remaining statements
-        Mono<T> worked = Flux.defer(() -> ofWork(connection, work)).reduce((first, later) -> first);
-        Mono<Optional<T>> done = opened.flatMap(goOn -> goOn ? borrowed.unlessCancelled(worked) : Mono.<T>empty())
-                .map(Optional::of)
-                .defaultIfEmpty(Optional.empty());
-        // a cancel can also arrive after the work has succeeded
-        return rollingBack(
-                        borrowed,
-                        borrowed.interruptible(rollingBack(borrowed, done))
-                                .flatMap(value -> borrowed.commit(form)
-                                        .onErrorMap(e -> R2dbcErrors.ERRORS.ofUser(form.what(), Stage.COMMIT, e))
-                                        .thenReturn(value)))
-                .flatMap(Mono::justOrEmpty);
-    }
-
-    /** Rolls back after an error and waits for the reply. Sends nothing if the transaction has already ended. */
-    private static <T> Mono<T> rollingBack(BorrowedConnection borrowed, Mono<T> statements) {
-        return statements.onErrorResume(
-                e -> borrowed.rollback(e).then(Mono.<T>error(e).hide()));
+        return use(form.what(), session -> {
+            Flux<T> values = Flux.defer(() -> ofWork(session.connection(), work));
+            // the work runs to completion, because a cancel after its first value would skip its remaining statements
+            return session.inTransaction(form, values.reduce((first, later) -> first));
+        });
     }
 
     /**
@@ -114,18 +93,28 @@ public final class Connections {
         }
     }
 
-    private <T> Mono<T> use(String what, Function<BorrowedConnection, Mono<T>> body) {
-        return use(
-                what,
-                borrowed -> body.apply(borrowed).onErrorResume(R2dbcErrors.ERRORS::isReadOnly, borrowed::rejected),
-                OTHERS);
+    private <T> Mono<T> use(String what, Function<PostgresSession, Mono<T>> body) {
+        Mono<T> attempt = lender.lend(borrowed -> {
+            PostgresSession session = new PostgresSession(borrowed, timeouts);
+            return body.apply(session).onErrorResume(R2dbcErrors.ERRORS::isReadOnly, session::rejected);
+        });
+        return onCleanConnection(what, attempt, OTHERS);
     }
 
-    /** Discards a connection that arrives with an open transaction, and tries the next one. */
-    private <T> Mono<T> use(String what, Function<BorrowedConnection, Mono<T>> body, int others) {
-        return ConnectionUse.of(what, factory, options, timeouts, body)
-                .onErrorResume(
-                        ForeignTransaction.class,
-                        e -> others == 0 ? Mono.error(FenceErrors.transactionOpen(what)) : use(what, body, others - 1));
+    /** Repeats the attempt after the lender has discarded a connection that arrived with an open transaction. */
+    private <T> Mono<T> onCleanConnection(String what, Mono<T> attempt, int others) {
+        return attempt.onErrorResume(e -> e instanceof ForeignTransactionException && others > 0
+                ? onCleanConnection(what, attempt, others - 1)
+                : Mono.<T>error(translate(what, e)).hide());
+    }
+
+    private Throwable translate(String what, Throwable error) {
+        if (error instanceof NoConnectionException) {
+            Throwable cause = error.getCause();
+            return cause == null
+                    ? FenceErrors.noConnection(what, options)
+                    : R2dbcErrors.ERRORS.ofConnecting(what, cause);
+        }
+        return error instanceof ForeignTransactionException ? FenceErrors.transactionOpen(what) : error;
     }
 }

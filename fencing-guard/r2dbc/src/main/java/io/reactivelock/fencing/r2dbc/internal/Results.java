@@ -5,6 +5,7 @@ import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.sql.internal.ForeignTransactionException;
 import java.util.Objects;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -52,7 +53,7 @@ public final class Results {
             return Mono.empty();
         }
         if (ALREADY_OPEN.equals(message.sqlState())) {
-            return Mono.error(new ForeignTransaction());
+            return Mono.error(new ForeignTransactionException());
         }
         return CommitReply.isNotice(message) ? Mono.empty() : Mono.error(message.exception());
     }

@@ -1,63 +1,53 @@
-package io.reactivelock.postgresql;
+package io.reactivelock.sql.internal;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ValidationDepth;
-import io.reactivelock.LockBackendException;
-import io.reactivelock.sql.internal.PooledConnections;
-import io.reactivelock.sql.internal.ReplyTimeouts;
-import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The backend's dedicated connection outside the pool. Renewals use it because they must not wait for an exhausted
- * pool. Notifications use it because PostgreSQL delivers them to a session.
+ * A backend's connection outside the pool, for renewals and notifications. Thread-safe. (B8)
  *
  * <p>The connection opens on first use, and again after it has become unusable. All callers share one connection
  * attempt.
  */
-final class OwnConnection {
+public final class DedicatedConnection {
     private static final CompletableFuture<Connection> CLOSED =
             CompletableFuture.failedFuture(new RejectedExecutionException("the backend is closed"));
 
     private final ConnectionFactory factory;
     private final ReplyTimeouts timeouts;
-    private final Duration limit;
+    private final Predicate<Throwable> isUnusable;
     private final AtomicReference<@Nullable CompletableFuture<Connection>> current = new AtomicReference<>();
 
-    OwnConnection(ConnectionFactory factory, ReplyTimeouts timeouts) {
+    /**
+     * @param isUnusable tells whether the error of a statement, or its timeout, requires a new connection
+     */
+    public DedicatedConnection(ConnectionFactory factory, ReplyTimeouts timeouts, Predicate<Throwable> isUnusable) {
         this.factory = factory;
         this.timeouts = timeouts;
-        this.limit = timeouts.length();
+        this.isUnusable = isUnusable;
     }
 
-    /** Returns the connection, after replacing it if it is known to be closed. */
-    Mono<Connection> get(String what) {
-        return Mono.fromFuture(this::future, true)
-                .flatMap(opened -> Mono.from(opened.validate(ValidationDepth.LOCAL))
-                        .flatMap(open ->
-                                open ? Mono.just(opened) : drop(opened).then(Mono.fromFuture(this::future, true))))
-                .timeout(limit, Mono.error(() -> PostgresErrors.noConnection(what, limit)))
-                .onErrorMap(e -> !(e instanceof LockBackendException), e -> PostgresErrors.ofConnecting(what, e));
+    /** Emits the connection, after replacing a closed one, or fails with a {@link NoConnectionException}. */
+    public Mono<Connection> get() {
+        Mono<Connection> opened = Mono.fromFuture(this::future, true);
+        Mono<Connection> valid = opened.flatMap(connection -> Mono.from(connection.validate(ValidationDepth.LOCAL))
+                .flatMap(open -> open ? Mono.just(connection) : drop(connection).then(opened)));
+        return timeouts.limit(valid)
+                .onErrorMap(e -> new NoConnectionException(e instanceof TimeoutException ? null : e));
     }
 
-    /** Sends a statement after the pending ones. Cancelling does not stop the statement. */
-    <T> Mono<List<T>> call(SqlCall<T> call) {
-        return get(call.what()).flatMap(connection -> call(connection, call));
-    }
-
-    <T> Mono<List<T>> call(Connection connection, SqlCall<T> call) {
-        Mono<List<T>> answered = call.on(connection)
-                .timeout(limit, Mono.error(() -> PostgresErrors.noReply(call.what(), limit)))
-                .onErrorResume(
-                        e -> PostgresErrors.isUnusable(e) ? drop(connection).then(Mono.error(e)) : Mono.error(e))
-                .onErrorMap(e -> PostgresErrors.ofStatement(call.what(), e));
+    /** Runs a statement on a connection from {@link #get}, with the timeout. Cancelling does not stop the statement. */
+    public <T> Mono<T> send(Connection connection, Mono<T> statement) {
+        Mono<T> answered = timeouts.limit(statement)
+                .onErrorResume(isUnusable, e -> drop(connection).then(Mono.error(e)));
         return Mono.fromFuture(answered::toFuture, true);
     }
 
@@ -80,9 +70,7 @@ final class OwnConnection {
      * block all renewals.
      */
     private void open(CompletableFuture<Connection> attempt) {
-        Mono.delay(limit)
-                .subscribe(late -> attempt.completeExceptionally(
-                        new TimeoutException("the server did not answer the login within " + limit)));
+        timeouts.limit(Mono.fromFuture(attempt, true)).subscribe(null, attempt::completeExceptionally);
         Mono.<Connection>defer(() -> Mono.from(factory.create()))
                 .subscribe(
                         opened -> {
@@ -94,7 +82,7 @@ final class OwnConnection {
     }
 
     /** Closes an unusable connection. The next call opens a new one. */
-    Mono<Void> drop(Connection connection) {
+    private Mono<Void> drop(Connection connection) {
         return Mono.defer(() -> {
             CompletableFuture<Connection> known = current.get();
             if (known != null
@@ -108,11 +96,11 @@ final class OwnConnection {
     }
 
     private Mono<Void> close(Connection connection) {
-        return PooledConnections.discard(connection, timeouts).onErrorComplete();
+        return PooledConnections.discard(connection, timeouts);
     }
 
     /** Closes the connection, even if it is still opening. Later calls fail. */
-    Mono<Void> close() {
+    public Mono<Void> close() {
         return Mono.defer(() -> {
             CompletableFuture<Connection> last = current.getAndSet(CLOSED);
             return last == null || last == CLOSED

@@ -1,0 +1,181 @@
+package io.reactivelock.sql.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.r2dbc.spi.Wrapped;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.test.StepVerifier;
+import reactor.test.scheduler.VirtualTimeScheduler;
+
+@Isolated("replaces Reactor's schedulers")
+class ConnectionLenderTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    private final VirtualTimeScheduler time = VirtualTimeScheduler.getOrSet();
+    private final ReplyTimeouts timeouts = new ReplyTimeouts(LIMIT);
+    private final Sinks.One<Connection> grant = Sinks.one();
+    private final ConnectionLender lender = new ConnectionLender(new Factory(grant.asMono()), timeouts, timeouts);
+    private final Sinks.One<String> reply = Sinks.one();
+    private final Sinks.Empty<Void> returned = Sinks.empty();
+    private final List<Object> events = new CopyOnWriteArrayList<>();
+    private final Connection pooled = pooled(unpooled(() -> events.add("closed")));
+
+    @AfterEach
+    void restoreSchedulers() {
+        VirtualTimeScheduler.reset();
+    }
+
+    /** The work ends inside the driver's delivery, and the driver's close waits for the end of that delivery. */
+    @ParameterizedTest
+    @ValueSource(strings = {"success", "error", "unusable"})
+    @DisplayName("G7: a driver's connection is closed outside the signal that ends the work")
+    void closesOutsideTheSignal(String outcome) {
+        VirtualTimeScheduler.reset();
+        List<Thread> closers = new CopyOnWriteArrayList<>();
+        ReplyTimeouts patient = new ReplyTimeouts(PATIENCE);
+        Factory factory = new Factory(Mono.just(unpooled(() -> closers.add(Thread.currentThread()))));
+
+        new ConnectionLender(factory, patient, patient)
+                .lendWithDeadline(borrowed -> {
+                    if (outcome.equals("unusable")) {
+                        borrowed.markUnusable();
+                    }
+                    return outcome.equals("error") ? Mono.error(new IllegalStateException()) : Mono.just(1);
+                })
+                .onErrorComplete(IllegalStateException.class)
+                .block(PATIENCE);
+
+        assertThat(closers).hasSize(1).doesNotContain(Thread.currentThread());
+    }
+
+    @Test
+    @DisplayName("G7: a connection that arrives after a cancel or a timeout goes back unused")
+    void returnsLateConnections() {
+        lender.lend(borrowed -> Mono.just(events.add("work"))).subscribe().dispose();
+        StepVerifier.create(lender.lend(borrowed -> Mono.just(events.add("work"))))
+                .then(() -> time.advanceTimeBy(LIMIT))
+                .expectErrorMatches(e -> e instanceof NoConnectionException && e.getCause() == null)
+                .verify(PATIENCE);
+
+        returned.tryEmitEmpty();
+        grant.tryEmitValue(pooled);
+
+        assertThat(events).containsExactly("returned", "returned");
+        assertThat(timeouts.size()).isZero();
+    }
+
+    @Test
+    @DisplayName("a factory that completes empty fails the call at once")
+    void reportsAnEmptyFactory() {
+        grant.tryEmitEmpty();
+
+        StepVerifier.create(lender.lend(borrowed -> reply.asMono()))
+                .expectErrorMatches(e -> e instanceof NoConnectionException && e.getCause() != null)
+                .verify(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("work without a deadline outlasts the timeout, and its result follows the return")
+    void lendsForAnyTime() {
+        grant.tryEmitValue(pooled);
+        lender.lend(borrowed -> reply.asMono()).subscribe(events::add, events::add);
+        time.advanceTimeBy(LIMIT.multipliedBy(2));
+
+        reply.tryEmitValue("rows");
+        assertThat(events).containsExactly("returned");
+        returned.tryEmitEmpty();
+        assertThat(events).containsExactly("returned", "rows");
+    }
+
+    @Test
+    @DisplayName("G10: one deadline covers the wait and the work, and closes the silent connection")
+    void sharesTheDeadline() {
+        StepVerifier.create(lender.lendWithDeadline(borrowed -> reply.asMono()))
+                .then(() -> time.advanceTimeBy(LIMIT.minusSeconds(1)))
+                .then(() -> grant.tryEmitValue(pooled))
+                .then(() -> time.advanceTimeBy(Duration.ofSeconds(1)))
+                .expectError(TimeoutException.class)
+                .verify(PATIENCE);
+        assertThat(events).containsExactly("closed");
+
+        reply.tryEmitValue("late rows");
+        assertThat(events).endsWith("closed", "returned");
+    }
+
+    @Test
+    @DisplayName("G10: a cancel leaves the statement running, and the deadline still closes its connection")
+    void keepsTheDeadlineAfterACancel() {
+        grant.tryEmitValue(pooled);
+        lender.lendWithDeadline(borrowed -> reply.asMono()).subscribe().dispose();
+        assertThat(reply.currentSubscriberCount()).isOne();
+        assertThat(events).isEmpty();
+
+        time.advanceTimeBy(LIMIT);
+        assertThat(events).containsExactly("closed");
+    }
+
+    @Test
+    @DisplayName("a deadline during the return neither closes the connection nor hides the result")
+    void sparesAReturnedConnection() {
+        grant.tryEmitValue(pooled);
+        lender.lendWithDeadline(borrowed -> reply.asMono()).subscribe(events::add, events::add);
+        time.advanceTimeBy(LIMIT.minusSeconds(1));
+        reply.tryEmitValue("rows");
+
+        time.advanceTimeBy(Duration.ofSeconds(1));
+        returned.tryEmitEmpty();
+
+        assertThat(events).containsExactly("returned", "rows");
+    }
+
+    @Test
+    @DisplayName("a return that hangs delays the result by the timeout, and is not cancelled")
+    void limitsTheReturn() {
+        grant.tryEmitValue(pooled);
+        lender.lend(borrowed -> Mono.just("rows")).subscribe(events::add, events::add);
+
+        time.advanceTimeBy(LIMIT);
+
+        assertThat(events).containsExactly("returned", "rows");
+        assertThat(returned.currentSubscriberCount()).isOne();
+    }
+
+    private Connection unpooled(Runnable close) {
+        return (Connection) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Connection.class},
+                (proxy, method, arguments) -> Mono.fromRunnable(close));
+    }
+
+    private Connection pooled(Connection driver) {
+        return (Connection) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Connection.class, Wrapped.class},
+                (proxy, method, arguments) -> method.getName().equals("unwrap")
+                        ? driver
+                        : returned.asMono().doFirst(() -> events.add("returned")));
+    }
+
+    private record Factory(Mono<Connection> create) implements ConnectionFactory {
+        @Override
+        public ConnectionFactoryMetadata getMetadata() {
+            return () -> "test";
+        }
+    }
+}
