@@ -10,8 +10,8 @@ import reactor.core.publisher.Mono;
 
 /** Stores notes in a separate table, so that a lock without a note has no overhead. */
 final class PostgresNotes implements LockNotes {
-    private static final String WRITE = "SELECT reactive_lock_write_note($1::pg_catalog.text, $2::pg_catalog.int8,"
-            + " $3::pg_catalog.text, $4::pg_catalog.int8)";
+    private static final String WRITE =
+            "SELECT reactive_lock_write_note($1::pg_catalog.text, $2, $3::pg_catalog.text, $4)";
     private static final String READ = "SELECT * FROM reactive_lock_read_note($1::pg_catalog.text)";
 
     private final PostgresConnections connections;

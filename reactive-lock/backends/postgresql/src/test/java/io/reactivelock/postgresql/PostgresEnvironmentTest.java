@@ -150,6 +150,23 @@ class PostgresEnvironmentTest {
     }
 
     @Test
+    @DisplayName("an overload with other argument types does not replace a function")
+    void overloads() {
+        for (String overload : List.of(
+                "acquire(text, uuid, int8, int8, text, int8, int4, int4, oid) RETURNS int8[]",
+                "acquire(text, text, text, text, text, text, int8, int4, oid) RETURNS int8[]",
+                "release(varchar, uuid) RETURNS boolean",
+                "release(text, text) RETURNS boolean")) {
+            fixture.execute("CREATE FUNCTION reactive_lock_" + overload
+                    + " LANGUAGE plpgsql AS $$ BEGIN RAISE 'the overload ran'; END $$");
+        }
+        fixture.tryAcquire("a", holder());
+
+        assertThat(fixture.tryAcquire("a", holder())).isInstanceOf(Busy.class);
+        assertThat(fixture.release("a", holder())).isFalse();
+    }
+
+    @Test
     @DisplayName("a wait that the role's time-out ends is a transient failure")
     void timeouts() {
         fixture.tryAcquire("a", holder());
