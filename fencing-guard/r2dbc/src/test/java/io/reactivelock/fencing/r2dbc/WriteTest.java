@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.StaleTokenException;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -47,6 +48,20 @@ class WriteTest extends WriteContract {
                 .block(PATIENCE);
 
         assertThat(value).isEqualTo("value");
+    }
+
+    @Test
+    void aStaleTokenFailsUnderOnErrorContinue() { // E1
+        r2dbc.advance(resource, second).block(PATIENCE);
+
+        for (Mono<?> stale : List.<Mono<?>>of(
+                r2dbc.advance(resource, first),
+                r2dbc.update(resource, first, "DELETE FROM log WHERE false", it -> it),
+                r2dbc.write(resource, first, connection -> Mono.just("written")))) {
+            Outcome.of(stale.onErrorContinue((e, value) -> {}))
+                    .expectError(StaleTokenException.class)
+                    .verify(PATIENCE);
+        }
     }
 
     @Test

@@ -35,7 +35,8 @@ record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? s
         return (needsTransaction(connection)
                         ? Flux.mergeSequential(command(connection, BEGIN), rows, command(connection, "COMMIT"))
                         : rows)
-                .collectList();
+                .collectList()
+                .onErrorStop(); // a subscriber's onErrorContinue must not skip an error of the server
     }
 
     /** A statement that has waited for a row must see the row's latest version, which needs READ COMMITTED. */

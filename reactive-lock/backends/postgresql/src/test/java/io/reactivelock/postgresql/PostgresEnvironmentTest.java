@@ -167,6 +167,15 @@ class PostgresEnvironmentTest {
     }
 
     @Test
+    @DisplayName("A7: a subscriber's onErrorContinue skips no error of the server")
+    void errorsUnderOnErrorContinue() {
+        fixture.execute("DROP FUNCTION reactive_lock_leave");
+
+        assertFailure(
+                fixture.backend.leave("a", holder()).onErrorContinue((e, value) -> {}), Kind.PERMANENT, "createSchema");
+    }
+
+    @Test
     @DisplayName("a wait that the role's time-out ends is a transient failure")
     void timeouts() {
         fixture.tryAcquire("a", holder());

@@ -29,9 +29,12 @@ public final class ReplyTimeouts {
         this.length = length;
     }
 
-    /** Cancels the source and signals a {@code TimeoutException} if the source does not answer in time. */
+    /**
+     * Cancels the source and signals a {@code TimeoutException} if the source does not answer in time. A subscriber's
+     * {@code onErrorContinue} does not reach the source, where it would turn an error of the server into success.
+     */
     public <T> Mono<T> limit(Mono<T> source) {
-        return new ReplyLimit<>(source, this);
+        return new ReplyLimit<>(source.onErrorStop(), this);
     }
 
     public Duration length() {
