@@ -5,8 +5,15 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 
 /** Seeds the bugs and says which were killed. */
@@ -16,7 +23,7 @@ final class Mutations {
     private Mutations() {}
 
     /** Arguments: the root of the project, and beginnings of the ids of bugs; without these, all. Or --table, to run none. */
-    public static void main(String[] args) throws IOException, InterruptedException {
+    public static void main(String[] args) throws IOException, InterruptedException, ExecutionException {
         Path root = Path.of(args[0]).toAbsolutePath();
         List<String> wanted = List.of(args).subList(1, args.length);
         List<SeededBug> all = SeededBug.all(root);
@@ -32,25 +39,58 @@ final class Mutations {
             System.exit(2);
         }
         long start = System.nanoTime();
-        Scratch scratch = new Scratch(root);
-        scratch.prepare(bugs.stream().map(bug -> bug.test().module()).collect(Collectors.toCollection(TreeSet::new)));
-        Controls controls = new Controls(scratch, bugs);
-        List<String> alive = new ArrayList<>();
-        for (SeededBug bug : bugs) {
-            long began = System.nanoTime();
-            Verdict verdict = controls.areGreen(bug.test())
-                    ? scratch.judge(bug)
-                    : new Verdict(Verdict.Outcome.NOT_JUDGED, "its test is red without it");
-            OUT.printf("%-10s %-44s %5.1f s  %s%n", verdict.outcome(), bug.id(), seconds(began), verdict.summary());
-            if (!verdict.isKill()) {
-                alive.add(bug.id());
-            }
-        }
+        List<String> alive = run(new TestRunner(root), bugs);
         OUT.printf("%d bugs, %d killed, in %.0f s%n", bugs.size(), bugs.size() - alive.size(), seconds(start));
         if (!alive.isEmpty()) {
             OUT.println("not killed: " + alive);
             System.exit(1);
         }
+    }
+
+    /** Returns the ids of the bugs that were not killed. */
+    private static List<String> run(TestRunner runner, List<SeededBug> bugs)
+            throws IOException, InterruptedException, ExecutionException {
+        Map<String, List<SeededBug>> byModule =
+                bugs.stream().collect(Collectors.groupingBy(bug -> bug.test().module()));
+        runner.build(byModule.keySet());
+        ExecutorService workers =
+                Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
+        try {
+            // The controls enter the queue first, so a bug never waits for a control that has no worker.
+            Map<String, Future<Boolean>> controls = new HashMap<>();
+            byModule.forEach((module, its) -> controls.put(module, workers.submit(() -> runner.passWithout(its))));
+            Map<String, Future<Verdict>> verdicts = new LinkedHashMap<>();
+            for (SeededBug bug : bugs) {
+                Future<Boolean> control =
+                        Objects.requireNonNull(controls.get(bug.test().module()));
+                verdicts.put(bug.id(), workers.submit(() -> judge(runner, bug, control.get())));
+            }
+            return notKilled(verdicts);
+        } finally {
+            workers.shutdownNow();
+        }
+    }
+
+    /** A test that fails without the bug proves nothing. If its module's control failed, the test runs again alone. */
+    private static Verdict judge(TestRunner runner, SeededBug bug, boolean modulePassed)
+            throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        Verdict verdict = modulePassed || runner.passWithout(List.of(bug))
+                ? runner.judge(bug)
+                : new Verdict(Verdict.Outcome.NOT_JUDGED, "its test does not pass without the bug");
+        OUT.printf("%-10s %-44s %5.1f s  %s%n", verdict.outcome(), bug.id(), seconds(start), verdict.summary());
+        return verdict;
+    }
+
+    private static List<String> notKilled(Map<String, Future<Verdict>> verdicts)
+            throws InterruptedException, ExecutionException {
+        List<String> alive = new ArrayList<>();
+        for (Map.Entry<String, Future<Verdict>> verdict : verdicts.entrySet()) {
+            if (!verdict.getValue().get().isKill()) {
+                alive.add(verdict.getKey());
+            }
+        }
+        return alive;
     }
 
     private static void printTable(List<SeededBug> bugs) {

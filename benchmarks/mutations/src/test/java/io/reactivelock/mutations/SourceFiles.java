@@ -9,6 +9,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** All Java files of the repository. */
 final class SourceFiles {
@@ -26,6 +27,11 @@ final class SourceFiles {
 
     /** {@return their paths, relative to that folder} */
     static List<Path> below(Path root) throws IOException {
+        return below(root, SUFFIX);
+    }
+
+    /** {@return the paths of the files whose names have one of the endings, relative to that folder} */
+    static List<Path> below(Path root, String... endings) throws IOException {
         List<Path> sources = new ArrayList<>();
         Files.walkFileTree(root, new SimpleFileVisitor<>() {
             @Override
@@ -37,7 +43,7 @@ final class SourceFiles {
 
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                if (file.toString().endsWith(SUFFIX)) {
+                if (Stream.of(endings).anyMatch(file.toString()::endsWith)) {
                     sources.add(root.relativize(file));
                 }
                 return FileVisitResult.CONTINUE;

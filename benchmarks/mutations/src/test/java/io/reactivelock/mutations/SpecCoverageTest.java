@@ -67,16 +67,12 @@ class SpecCoverageTest {
 
     private static Set<String> citedByTests() throws IOException {
         Set<String> cited = new TreeSet<>();
-        for (Path file : SourceFiles.below(SourceFiles.root())) {
-            if (isTest(file) && !file.startsWith("benchmarks/mutations")) {
+        for (Path file : SourceFiles.below(SourceFiles.root(), "Test.java", "Contract.java", "Test.kt")) {
+            if (!file.startsWith("benchmarks/mutations")) {
                 cited.addAll(citedIn(read(file)));
             }
         }
         return cited;
-    }
-
-    private static boolean isTest(Path file) {
-        return file.toString().endsWith("Test.java") || file.toString().endsWith("Contract.java");
     }
 
     private static Set<String> citedIn(String source) {

@@ -5,7 +5,6 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Set;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -16,19 +15,21 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** Runs test methods of one class, in a JVM of their own that has the bug on its class path. */
-final class OneTest {
+/** Runs test methods, in a JVM of their own that has the bug on its class path. */
+final class TestLauncher {
     static final int GREEN = 0;
     static final int RED = 10;
     static final int NOTHING_RUN = 11;
 
-    private OneTest() {}
+    private TestLauncher() {}
 
-    /** Arguments: the class, and its methods. */
+    /** Each argument has the form {@code package.Class#method}. */
     public static void main(String[] args) {
-        Set<String> methods = Set.copyOf(List.of(args).subList(1, args.length));
+        List<String> methods = List.of(args);
         LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
-                .selectors(selectClass(args[0]))
+                .selectors(methods.stream()
+                        .map(method -> selectClass(method.substring(0, method.indexOf('#'))))
+                        .toList())
                 .filters((PostDiscoveryFilter) test -> FilterResult.includedIf(isOneOf(methods, test)))
                 .configurationParameter("junit.jupiter.execution.timeout.default", "30 s")
                 .build();
@@ -51,10 +52,14 @@ final class OneTest {
         return summary.getTestsSucceededCount() > 0 ? GREEN : NOTHING_RUN;
     }
 
-    private static boolean isOneOf(Set<String> methods, TestDescriptor test) {
-        return test.getSource()
-                .filter(MethodSource.class::isInstance)
-                .map(source -> methods.contains(((MethodSource) source).getMethodName()))
-                .orElse(true);
+    /** A class stands for its nested classes too. */
+    private static boolean isOneOf(List<String> methods, TestDescriptor test) {
+        if (!(test.getSource().orElse(null) instanceof MethodSource source)) {
+            return true;
+        }
+        return methods.stream()
+                .map(method -> method.split("#", 2))
+                .anyMatch(parts -> (source.getClassName() + '$').startsWith(parts[0] + '$')
+                        && source.getMethodName().equals(parts[1]));
     }
 }
