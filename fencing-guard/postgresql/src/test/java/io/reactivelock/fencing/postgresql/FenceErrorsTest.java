@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,6 +90,59 @@ class FenceErrorsTest {
         Throwable error = new IllegalStateException("relation \"fencing_guard\" does not exist");
 
         assertThat(errors(state).ofUser("test", Stage.COMMIT, error)).hasMessageContaining("createSchema()");
+    }
+
+    @Test
+    void aStaleTokenIsReadFromTheMessage() { // E1
+        Throwable error = new IllegalStateException("token 5 of resource \"a\"b\" is stale: the highest is 9");
+
+        assertThat(errors("FG001").ofUser("test", Stage.OPEN, error))
+                .isInstanceOf(StaleTokenException.class)
+                .hasMessage("token 5 of resource 'a\"b' is stale: the highest is 9");
+        assertThat(kind(Stage.OPEN, "FG001")).isEqualTo(Kind.PERMANENT);
+    }
+
+    @Test
+    void aLockTimeoutAtTheFenceNamesTheEarlierHolder() { // E13
+        Throwable error = new IllegalStateException("words");
+
+        assertThat(errors("55P03").ofFence("test", error)).hasMessageContaining("an earlier holder's transaction");
+        assertThat(errors("40001").ofFence("test", error)).isSameAs(error);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"08006, true", "57P01, true", "25P03, true", "40001, false", ", false"})
+    void theStateTellsWhetherTheConnectionIsLost(String state, boolean lost) { // G7
+        assertThat(errors(state).isLost(new IllegalStateException("words"))).isEqualTo(lost);
+    }
+
+    @Test
+    void aStandbyIsRecognisedInAnErrorAndItsCause() { // E18
+        FenceErrors errors = new FenceErrors(Throwable::getMessage);
+        Throwable readOnly = new IllegalStateException("25006");
+
+        assertThat(errors.isReadOnly(readOnly)).isTrue();
+        assertThat(errors.isReadOnly(new IllegalStateException("wrapped", readOnly)))
+                .isTrue();
+        assertThat(errors.isReadOnly(new IllegalStateException("40001"))).isFalse();
+    }
+
+    @Test
+    void aFailureIsTransientOnceItsConnectionIsDiscarded() { // E18
+        Throwable error = new IllegalStateException("words");
+
+        assertThat(kind(FenceErrors.ofDiscarded(errors("25006").own("test", Stage.OPEN, error))))
+                .isEqualTo(Kind.TRANSIENT);
+        assertThat(FenceErrors.ofDiscarded(error)).isSameAs(error);
+    }
+
+    @Test
+    void failuresWithoutAStateHaveTheirKinds() { // E9, E10
+        assertThat(kind(FenceErrors.noConnection("test", FencingGuardOptions.defaults())))
+                .isEqualTo(Kind.TRANSIENT);
+        assertThat(kind(FenceErrors.closedBeforeCommit("test"))).isEqualTo(Kind.TRANSIENT);
+        assertThat(kind(FenceErrors.transactionOpen("test"))).isEqualTo(Kind.PERMANENT);
+        assertThat(kind(FenceErrors.unconfirmed("test", "warning"))).isEqualTo(Kind.UNKNOWN);
     }
 
     private static Kind kind(Stage stage, String state) {

@@ -74,6 +74,11 @@ class WriteStatementTest {
                 "UPDATE t SET a = $x$ $y$ $3 $x$, b = $1 | 1",
                 "UPDATE t SET a = b -/* $3 */- $1 | 1",
                 "UPDATE t SET a = 1/*$3*/*$2 | 2",
+                "UPDATE t SET z$3 = A$4 + Z$5 + $1 | 1",
+                "INSERT INTO t VALUES ($$a$$,$9) | 9",
+                "UPDATE t SET a = $65535 | 65535",
+                "UPDATE t SET a = $1, b = e | 1",
+                "UPDATE t SET a = $1, b = $c | 1",
             })
     void readsSpacesWordsAndQuotesAsTheServerDoes(String sql, int parameters) {
         assertThat(WriteStatement.parse(sql).parameters()).isEqualTo(parameters);
@@ -88,8 +93,16 @@ class WriteStatementTest {
     }
 
     @Test
+    void refusesALiteralWhoseEndDependsOnAServerSetting() { // E5
+        assertThatThrownBy(() -> WriteStatement.parse("UPDATE t SET a = 'x\\', b = 'y'"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("backslash before a quote");
+    }
+
+    @Test
     void leavesAnEndingSemicolonOut() {
         assertThat(WriteStatement.parse("DELETE FROM t ; -- end").sql()).isEqualTo("DELETE FROM t ");
+        assertThat(WriteStatement.parse("DELETE FROM t;\t\r\n").sql()).isEqualTo("DELETE FROM t");
     }
 
     @ParameterizedTest

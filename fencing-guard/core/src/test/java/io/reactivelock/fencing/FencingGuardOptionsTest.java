@@ -1,0 +1,51 @@
+package io.reactivelock.fencing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class FencingGuardOptionsTest {
+    private final FencingGuardOptions defaults = FencingGuardOptions.defaults();
+
+    @Test
+    void eachOptionKeepsTheOthers() {
+        FencingGuardObserver observer = new FencingGuardObserver() {};
+
+        FencingGuardOptions options = defaults.observer(observer)
+                .grants(1)
+                .lockTimeout(Duration.ofMillis(1))
+                .idleInTransactionTimeout(Duration.ofDays(1))
+                .replyTimeout(Duration.ofMillis(2));
+
+        assertThat(options.observer()).isSameAs(observer);
+        assertThat(options.grants()).isOne();
+        assertThat(options.lockTimeout()).hasMillis(1);
+        assertThat(options.idleInTransactionTimeout()).hasDays(1);
+        assertThat(options.replyTimeout()).hasMillis(2);
+    }
+
+    @Test
+    void valuesOutOfRangeAreRejected() {
+        assertThatIllegalArgumentException().isThrownBy(() -> defaults.grants(0));
+        assertThatIllegalArgumentException().isThrownBy(() -> defaults.lockTimeout(Duration.ofNanos(999_999)));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> defaults.replyTimeout(Duration.ofDays(1).plusNanos(1)));
+    }
+
+    @Test
+    void replyTimeoutMustExceedTheLockTimeout() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> defaults.replyTimeout(defaults.lockTimeout()))
+                .withMessage("reply timeout must be longer than the lock timeout (PT5S), but was PT5S");
+    }
+
+    @Test
+    void onlyAnObserverOfTheUserIsWorthMeasuringFor() {
+        FencingGuardOptions observed = defaults.observer(new FencingGuardObserver() {});
+
+        assertThat(GuardObservation.of(defaults).isObserved()).isFalse();
+        assertThat(GuardObservation.of(observed).isObserved()).isTrue();
+    }
+}
