@@ -1,6 +1,7 @@
 package io.reactivelock.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockBackendException;
@@ -82,6 +83,7 @@ class JobScheduleTest {
     @DisplayName("asks again for the wait time while its locks cannot be reached, and then says so")
     void outlivesShortFailures() {
         AtomicReference<Throwable> end = new AtomicReference<>();
+        time.advanceTimeBy(HOUR); // the wait counts from the subscription, not from the clock's origin
         network.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.TRANSIENT));
         job(locks).skipIfHeld(lease -> run()).subscribe(none -> {}, end::set);
         time.advanceTimeBy(terms.waitTime().dividedBy(2));
@@ -111,6 +113,23 @@ class JobScheduleTest {
                 .subscribe();
         time.advanceTimeBy(HOUR.multipliedBy(8));
         assertThat(runs).containsExactly(60L, 240L, 420L);
+    }
+
+    @Test
+    @DisplayName("I6: reports the duration of its last run")
+    void reportsItsDuration() {
+        job(locks).every(HOUR, lease -> Mono.delay(Duration.ofSeconds(7), time)).subscribe();
+        time.advanceTimeBy(HOUR.plusMinutes(1));
+
+        assertThat(job(locks).lastRun().map(JobRun::duration).block(Duration.ZERO))
+                .hasSeconds(7);
+    }
+
+    @Test
+    @DisplayName("I7: accepts intervals from 1 ms to 365 days")
+    void acceptsIntervals() {
+        assertThatNoException().isThrownBy(() -> JobSchedule.of(time, Duration.ofMillis(1)));
+        assertThatNoException().isThrownBy(() -> JobSchedule.of(time, Duration.ofDays(365)));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.reactivelock.recipes;
 
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockClient;
@@ -36,6 +37,9 @@ class RecipeArgumentsTest {
 
     @Test
     void instances() {
+        for (String instance : List.of("a", "\u00e4".repeat(256))) {
+            assertThatNoException().isThrownBy(() -> LeaderElection.create(locks, instance));
+        }
         for (String none : List.of("", "\u00e4".repeat(257))) {
             assertThatThrownBy(() -> LeaderElection.create(locks, none))
                     .isInstanceOf(IllegalArgumentException.class)

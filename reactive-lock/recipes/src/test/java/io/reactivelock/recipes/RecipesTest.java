@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
@@ -139,6 +140,7 @@ class RecipesTest {
     }
 
     @Nested
+    @Tag("real-time")
     @Execution(ExecutionMode.CONCURRENT)
     class OnRedis implements AllRecipes {
         @RegisterExtension
@@ -163,6 +165,7 @@ class RecipesTest {
     }
 
     @Nested
+    @Tag("real-time")
     @Execution(ExecutionMode.CONCURRENT)
     class OnPostgres implements AllRecipes {
         @RegisterExtension
