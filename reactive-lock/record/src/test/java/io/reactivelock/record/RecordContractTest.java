@@ -6,6 +6,7 @@ import io.reactivelock.testkit.ContractTime;
 import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockCancellationContract;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -46,6 +47,7 @@ class RecordContractTest {
     }
 
     @Nested
+    @Tag("real-time")
     @Execution(ExecutionMode.CONCURRENT)
     class OnRealTime implements LockBackendContract {
         private static final RecordStore STORE = new InMemoryRecordStore();

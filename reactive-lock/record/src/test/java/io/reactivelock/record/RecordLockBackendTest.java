@@ -247,6 +247,30 @@ class RecordLockBackendTest {
         expectNoMoreRounds();
     }
 
+    @Test
+    @DisplayName("C7: a closed backend writes nothing when its lease ends, and remembers no record")
+    void closedBackendForgetsItsRecords() {
+        attempt(backend, FIRST);
+        backend.close().block(Duration.ZERO);
+        sent.clear();
+
+        renew(backend, FIRST);
+        assertThat(sent).containsExactly("read", "replace");
+
+        truth.advanceTimeBy(LEASE.multipliedBy(2));
+        assertThat(sent).hasSize(2);
+    }
+
+    @Test
+    @DisplayName("D1: a grant reports the tokens that it reserves, and the next grant starts above them")
+    void reservesTokens() {
+        assertThat(get(backend.tryAcquire(new AcquireCommand(NAME, FIRST, LEASE, 0, 5))))
+                .isEqualTo(new Granted(1, 5, false, LEASE));
+        get(backend.release(NAME, FIRST));
+
+        assertThat(attempt(backend, SECOND)).isEqualTo(new Granted(6, 1, false, LEASE));
+    }
+
     private void expectNoMoreRounds() {
         long tasks = truth.getScheduledTaskCount();
         truth.advanceTimeBy(Duration.ofMinutes(1));
