@@ -22,9 +22,13 @@ jobs:
       matrix:
         include:
           - name: seeded bugs
-            minutes: 350
+            minutes: 60
             run: set -o pipefail; benchmarks/mutations/run | tee seeded-bugs.log
             keep: seeded-bugs.log
+          - name: mutants of Java code
+            minutes: 60
+            run: benchmarks/mutations/pit
+            keep: target/pit/
           # shared runners are slow; below this rate a run would be void, not green
           - name: real faults
             minutes: 60
