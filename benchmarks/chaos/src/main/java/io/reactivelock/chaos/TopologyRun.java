@@ -1,6 +1,5 @@
 package io.reactivelock.chaos;
 
-import io.reactivelock.chaos.fault.ChaosTopology;
 import io.reactivelock.chaos.fault.Faults;
 import io.reactivelock.chaos.fault.FaultyServers;
 import io.reactivelock.chaos.fault.RelaxedGuarantee;
@@ -30,8 +29,8 @@ final class TopologyRun {
     /** Longer than any lease time of the workers, plus the time that Redis takes to expire a key. */
     private static final Duration ALL_LEASES_OVER = Duration.ofMillis(3_500);
 
-    /** In etcd, a new leader starts all lease times anew, and a machine with too much to do has one new leader after the other. */
-    private static final int LOOKS_AT_ETCD = 12;
+    /** A new leader of etcd or ZooKeeper restarts all leases and sessions, and a busy machine changes leaders often. */
+    private static final int LOOKS_WITH_A_LEADER = 12;
 
     private static final int LOOKS = 2;
 
@@ -187,7 +186,10 @@ final class TopologyRun {
             case STANDALONE, SENTINEL, CLUSTER -> Orphans.held(servers.redis());
         };
         Mono<List<String>> look = Mono.delay(ALL_LEASES_OVER).then(held);
-        int looks = servers.redis().topology() == ChaosTopology.ETCD ? LOOKS_AT_ETCD : LOOKS;
+        int looks = switch (servers.redis().topology()) {
+            case ETCD, ZOOKEEPER -> LOOKS_WITH_A_LEADER;
+            case POSTGRES, STANDALONE, SENTINEL, CLUSTER -> LOOKS;
+        };
         return look.expand(left -> left.isEmpty()
                         ? Mono.empty()
                         : look.map(now -> now.stream().filter(left::contains).toList()))

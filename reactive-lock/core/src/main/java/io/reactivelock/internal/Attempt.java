@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
 
@@ -52,7 +53,13 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
     public void run() {
         sent = session.runtime.clock.timestamp();
         session.runtime.timers.schedule(this, sent.nanos() + LeaseTerms.validityNanos(request()));
-        ForeignCode.subscribe(() -> session.attempt(command(), seat.queues), this);
+        ForeignCode.subscribe(this::call, this);
+    }
+
+    /** The backend gets the waiter's Context, but an {@code onErrorContinue} in it must not skip errors. (A4) */
+    private Mono<AttemptResult> call() {
+        Mono<AttemptResult> reply = session.attempt(command(), seat.queues);
+        return currentContext().isEmpty() ? reply : reply.onErrorStop();
     }
 
     private AcquireCommand command() {

@@ -121,7 +121,7 @@ public final class DefaultLockClient implements LockClient {
 
     @Override
     public Mono<Void> connect() {
-        return lockSession.connect().onErrorMap(e -> BackendErrors.of(NO_LOCK, e));
+        return lockSession.connect().onErrorStop().onErrorMap(e -> BackendErrors.of(NO_LOCK, e));
     }
 
     @Override
@@ -133,6 +133,7 @@ public final class DefaultLockClient implements LockClient {
                 "no answer from the backend within " + Durations.text(within),
                 null));
         return ForeignCode.<Void>mono(backend::ping)
+                .onErrorStop()
                 .timeout(within, timeout, runtime.scheduler)
                 .onErrorMap(e -> BackendErrors.of(NO_LOCK, e));
     }

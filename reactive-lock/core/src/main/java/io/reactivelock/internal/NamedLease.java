@@ -78,6 +78,10 @@ final class NamedLease implements Lease {
 
     // Under the lock's monitor
 
+    boolean uses(Holder grantHolder) {
+        return grant.holder.equals(grantHolder);
+    }
+
     private long limitToMaxHold(long time) {
         return heldSince + Math.min(time - heldSince, maxHoldNanos());
     }
@@ -124,7 +128,7 @@ final class NamedLease implements Lease {
         WeakReference<Lease> user = handle;
         if (user != null && user.get() == null) {
             dropped = true;
-            step.signalInBackground(this::signalDrop);
+            step.signalOn(runtime.signalThreads, this::signalDrop);
             return false;
         }
         grant.retryAfter(LeaseTerms.renewalIntervalNanos(request) / 2, validUntil - step.now, step);
@@ -187,8 +191,13 @@ final class NamedLease implements Lease {
         runtime.observation.released(this, heldSince);
     }
 
-    void confirmHandOff() {
-        result.tryEmitValue(true);
+    void confirmHandOff(CoreSubscriber<? super Boolean> caller) {
+        setResult(true);
+        subscribeToResult(caller);
+    }
+
+    private void setResult(boolean freed) {
+        ForeignCode.run("A subscriber threw while handling the result of a release", () -> result.tryEmitValue(freed));
     }
 
     void subscribeToResult(CoreSubscriber<? super Boolean> caller) {
@@ -196,7 +205,7 @@ final class NamedLease implements Lease {
     }
 
     void signalLoss(LeaseLoss loss) {
-        ForeignCode.run("A subscriber threw while handling the result of a release", () -> result.tryEmitValue(false));
+        setResult(false);
         lost.emit(loss);
         runtime.observation.lost(this, loss, heldSince);
     }

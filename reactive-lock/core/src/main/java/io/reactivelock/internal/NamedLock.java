@@ -12,7 +12,6 @@ import io.reactivelock.LockTimeoutException;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
@@ -44,6 +43,8 @@ final class NamedLock extends TimerEntry {
     private final ClientRuntime runtime;
     private final boolean singleTry;
 
+    // Guarded by this
+    private final Step currentStep = new Step();
     private final Waiters waiters;
     private @Nullable Seat seat;
     private @Nullable NamedLease lease;
@@ -62,21 +63,29 @@ final class NamedLock extends TimerEntry {
     // Steps and decisions
 
     private void step(Consumer<Step> event) {
-        apply(event).run(runtime);
+        Runnable effects = apply(event, false);
+        runtime.timers.arm(); // first, so that a blocking subscriber delays no renewal (B8)
+        if (effects != null) {
+            Step.run(effects);
+        }
     }
 
     private void stepOnTimer(Consumer<Step> event) {
-        apply(event).runOnSignalThread(runtime.signalThreads);
+        Runnable effects = apply(event, true);
+        if (effects != null) {
+            runtime.signalThreads.run(effects); // the timer's thread runs no user code (G6)
+        }
     }
 
-    private Step apply(Consumer<Step> event) {
-        Step step = new Step(runtime.clock.read());
+    private @Nullable Runnable apply(Consumer<Step> event, boolean onTimer) {
+        LeaseClock.Timestamp time = runtime.clock.read(); // outside the monitor: the scheduler may be the user's
         synchronized (this) {
-            loseIfInvalid(step);
-            event.accept(step);
-            decide(step);
+            currentStep.begin(time, onTimer);
+            loseIfInvalid(currentStep);
+            event.accept(currentStep);
+            decide(currentStep);
+            return currentStep.end();
         }
-        return step;
     }
 
     /** Takes a step without an event, to notice that the lease has expired or that the client is closing. */
@@ -260,32 +269,37 @@ final class NamedLock extends TimerEntry {
         step.signal(new Delivery(waiter, lease, path));
     }
 
-    // Events of the grant
+    // Events of the grant. They reach its current lease, even if a hand-off replaced the lease that asked. (F10)
 
     void onRenewed(RenewalResult.Renewed reply, LeaseClock.Timestamp sent) {
-        stepForGrant(reply.holder(), (current, step) -> {
-            current.onRenewed(reply, sent);
-            loseIfInvalid(step);
+        step(step -> {
+            if (lease != null && lease.uses(reply.holder())) {
+                lease.onRenewed(reply, sent);
+                loseIfInvalid(step);
+            }
         });
     }
 
     void onRenewalFailed(Holder holder, Throwable failure) {
-        stepForGrant(holder, (current, step) -> current.onRenewalFailed(failure, step));
+        step(step -> {
+            if (lease != null && lease.uses(holder)) {
+                lease.onRenewalFailed(failure, step);
+            }
+        });
     }
 
     void onTaken(Holder holder) {
-        stepForGrant(holder, (current, step) -> lose(Reason.TAKEN, step));
+        step(step -> {
+            if (lease != null && lease.uses(holder)) {
+                lose(Reason.TAKEN, step);
+            }
+        });
     }
 
     void onContended(Holder holder) {
-        stepForGrant(holder, (current, step) -> current.grant.markContended());
-    }
-
-    /** Applies an event to the grant's current lease, which a hand-off may have replaced since the request. (F10) */
-    private void stepForGrant(Holder holder, BiConsumer<NamedLease, Step> event) {
         step(step -> {
-            if (lease != null && lease.grant.holder.equals(holder)) {
-                event.accept(lease, step);
+            if (lease != null && lease.uses(holder)) {
+                lease.grant.markContended();
             }
         });
     }
@@ -306,13 +320,12 @@ final class NamedLock extends TimerEntry {
     private void passOn(NamedLease released, CoreSubscriber<? super Boolean> caller) {
         released.signalRelease();
         step(step -> {
-            // The caller comes first, because the next holder's work may take long.
-            step.signal(() -> released.subscribeToResult(caller));
             AcquireSubscription next = released.mayHandOff(step) ? claimNext(released.grant, step) : null;
             if (next == null) {
                 returnGrant(released, released.releaseTask(step), step);
+                step.signal(() -> released.subscribeToResult(caller));
             } else {
-                step.send(released::confirmHandOff);
+                step.signal(() -> released.confirmHandOff(caller)); // first, because the next work may take long
                 startLease(next, released.grant, GrantPath.LOCAL_HAND_OFF, step);
             }
         });
@@ -329,7 +342,7 @@ final class NamedLock extends TimerEntry {
         NamedLease lost = lease;
         LeaseLoss loss = lost == null ? null : lost.markLost(reason, step);
         if (lost != null && loss != null) {
-            step.signalInBackground(() -> afterLoss(lost, loss));
+            step.signalOn(runtime.signalThreads, () -> afterLoss(lost, loss));
         }
     }
 

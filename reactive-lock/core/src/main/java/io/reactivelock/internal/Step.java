@@ -3,26 +3,29 @@ package io.reactivelock.internal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event of a {@link NamedLock}: its time, and its effects. The lock collects the effects under its monitor. They
- * run afterwards, because they call foreign code: subscribers, drivers and schedulers.
+ * The current event of a {@link NamedLock}: its time, and its effects. Effects call foreign code, such as subscribers
+ * and drivers, so the lock collects them under its monitor and runs them afterwards.
+ *
+ * <p>Each lock reuses one instance, because a lock cycle has five steps. An effect must therefore not use the step.
  */
 final class Step {
     /** The delay of a timer that is not needed. */
     static final long NEVER = Long.MAX_VALUE;
 
-    /** The monotonic clock. It is read before the monitor is taken, because the scheduler may be the user's code. */
-    final long now;
+    /** The monotonic clock when the event arrived. */
+    long now;
 
     /** See {@link LeaseClock.Timestamp#wallAhead}. */
-    final long wallAhead;
+    long wallAhead;
 
-    private @Nullable Runnable background;
+    private boolean onTimer;
     private @Nullable Runnable sends;
     private @Nullable Runnable signals;
 
-    Step(LeaseClock.Timestamp time) {
+    void begin(LeaseClock.Timestamp time, boolean onTimerThread) {
         now = time.nanos();
         wallAhead = time.wallAhead();
+        onTimer = onTimerThread;
     }
 
     /** Adds a call to the backend, or other bookkeeping. Sends precede signals, so that no subscriber delays them. */
@@ -35,9 +38,22 @@ final class Step {
         signals = append(signals, effect);
     }
 
-    /** Adds a call to a subscriber that must not run on the thread of the event, such as the signal of a loss. */
-    void signalInBackground(Runnable effect) {
-        background = append(background, effect);
+    /** Adds a call to a subscriber that must run on a signal thread, such as the signal of a loss. */
+    void signalOn(SignalThreads threads, Runnable effect) {
+        if (onTimer) {
+            signal(effect); // all effects of a timer run there
+        } else {
+            send(() -> threads.run(effect));
+        }
+    }
+
+    /** Ends the step, and returns its effects in order, or null if it has none. */
+    @Nullable
+    Runnable end() {
+        Runnable effects = signals == null ? sends : append(sends, signals);
+        sends = null;
+        signals = null;
+        return effects;
     }
 
     private static Runnable append(@Nullable Runnable first, Runnable second) {
@@ -45,40 +61,13 @@ final class Step {
             return second;
         }
         return () -> {
-            runGuarded(first);
-            runGuarded(second);
+            run(first);
+            run(second);
         };
     }
 
-    /** Runs the effects on this thread. The timer is armed first, so that a blocking subscriber delays no renewal. */
-    void run(ClientRuntime runtime) {
-        runtime.timers.arm();
-        startBackground(runtime.signalThreads);
-        runInOrder();
-    }
-
-    /** Passes the effects to a signal thread, because the timer's thread runs no foreign code. (G6) */
-    void runOnSignalThread(SignalThreads threads) {
-        startBackground(threads);
-        if (sends != null || signals != null) {
-            threads.run(this::runInOrder);
-        }
-    }
-
-    private void startBackground(SignalThreads threads) {
-        if (background != null) {
-            threads.run(background);
-        }
-    }
-
-    private void runInOrder() {
-        runGuarded(sends);
-        runGuarded(signals);
-    }
-
-    private static void runGuarded(@Nullable Runnable effect) {
-        if (effect != null) {
-            ForeignCode.run("A subscriber or a driver threw an exception", effect);
-        }
+    /** Runs an effect. Its exception is logged, so that the following effects still run. (G8) */
+    static void run(Runnable effect) {
+        ForeignCode.run("A subscriber or a driver threw an exception", effect);
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
@@ -18,6 +19,7 @@ import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -202,6 +204,29 @@ class ForeignCodeTest {
         observed.acquire(REQUEST).subscribe(signals::add);
         grant();
         assertThat(signals).hasSize(1);
+    }
+
+    @Test // A4
+    void onErrorContinueOfASubscriberSkipsNoErrorOfTheBackend() {
+        Flux<AttemptResult> unreadable = Flux.just("reply").map(reply -> Thrown.RUNTIME.raise());
+        ScriptedBackend parsing = new ScriptedBackend() {
+            @Override
+            public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
+                return unreadable.single(new AttemptResult.Busy(null));
+            }
+
+            @Override
+            public Mono<Void> ping() {
+                return unreadable.then();
+            }
+        };
+        LockClient failing =
+                LockClient.create(parsing, LockClientOptions.defaults().scheduler(time));
+
+        Stream.<Mono<?>>of(failing.tryAcquire(REQUEST), failing.ping(ofSeconds(1)), failing.connect())
+                .forEach(call -> call.onErrorContinue((e, value) -> {}).subscribe(signals::add, signals::add));
+
+        assertThat(signals).hasSize(3).hasOnlyElementsOfType(LockBackendException.class);
     }
 
     @Test
