@@ -106,7 +106,8 @@ public abstract class RecordFencingGuard implements FencingGuard {
         return Mono.defer(() -> {
             long since = observation.isObserved() ? observation.moment() : 0;
             return explained("advance", resource, token, raise(resource, token))
-                    .doOnSuccess(done -> observation.advanced(resource, token, since));
+                    .doOnSuccess(done -> observation.advanced(resource, token, since))
+                    .onErrorStop(); // G11
         });
     }
 
@@ -115,7 +116,8 @@ public abstract class RecordFencingGuard implements FencingGuard {
      *
      * @param resource the name of the record
      * @param token the token
-     * @param write the write, or {@link #refused}; subscribed to once for each subscription
+     * @param write the write, or {@link #refused}; subscribed to once for each subscription, with the subscriber's
+     *     context. End it with {@code onErrorStop()} if {@code onErrorContinue} could skip an error of the store.
      * @param <T> type of its value
      * @return its value
      */
@@ -152,7 +154,8 @@ public abstract class RecordFencingGuard implements FencingGuard {
                                         what + " of '" + FencingGuardException.excerpt(resource)
                                                 + "': the record has no fence; advance first",
                                         null))
-                                .flatMap(Mono::error))
+                                .flatMap(Mono::<T>error)
+                                .onErrorStop()) // G11: a malformed fence is not an absent fence
                 .onErrorMap(e -> failure(what, resource, e))
                 .doOnError(observation::ended);
     }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
@@ -176,6 +177,16 @@ class RecordFencingGuardTest {
 
         assertThat(observed.advance("a", token).then(observed.write("a", token)).block(Duration.ZERO))
                 .isEqualTo("written");
+    }
+
+    @Test
+    void onErrorContinueSkipsNoRefusalOfAnAdvance() { // G11
+        guard.network =
+                write -> Flux.just("request").hide().concatMap(request -> write).then();
+        await(guard.advance("a", token(9)));
+
+        assertThatThrownBy(() -> await(guard.advance("a", token(5)).onErrorContinue((e, value) -> {})))
+                .isInstanceOf(StaleTokenException.class);
     }
 
     private void assertFails(Mono<?> call, Kind kind, String message) {

@@ -190,7 +190,8 @@ public final class BlobFencingGuard extends RecordFencingGuard {
         Mono<BlobParallelUploadOptions> tagged = Objects.requireNonNullElse(found.getTagCount(), 0L) == 0
                 ? Mono.just(upload)
                 : blob.getTags().contextWrite(REPLY_TIMEOUT).map(upload::setTags);
-        return tagged.flatMap(blob::uploadWithResponse).then();
+        // G11: under onErrorContinue, the SDK could skip a failed block and commit the other blocks
+        return tagged.flatMap(blob::uploadWithResponse).then().onErrorStop();
     }
 
     private static BlobRequestConditions ifStill(BlobProperties found) {

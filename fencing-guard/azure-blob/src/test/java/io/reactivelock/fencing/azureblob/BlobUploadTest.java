@@ -135,6 +135,22 @@ class BlobUploadTest {
         assertThat(limits).containsOnly("HEAD PT5S", "PUT default");
     }
 
+    @Test
+    @DisplayName("G11: reports a failure inside the SDK although the subscriber uses onErrorContinue")
+    void failsUnderOnErrorContinue() {
+        // Stands for the operator that sends the blocks of a large blob, and could skip a failed block.
+        HttpPipelinePolicy skippable = (call, next) -> call.getHttpRequest().getHttpMethod() == HttpMethod.PUT
+                ? Mono.just(call).handle((request, sink) -> sink.error(new IllegalStateException("not sent")))
+                : next.process();
+        Mono<Void> upload = BlobFencingGuard.create(container(skippable))
+                .upload("report", token, BinaryData.fromString("a,b"))
+                .onErrorContinue((e, value) -> {});
+
+        assertThatThrownBy(() -> upload.block(PATIENCE))
+                .isInstanceOf(FencingGuardException.class)
+                .hasMessageContaining("not sent");
+    }
+
     private void upload(HttpPipelinePolicy fault) {
         BlobFencingGuard.create(container(fault))
                 .upload("report", token, BinaryData.fromString("a,b"))

@@ -23,8 +23,9 @@ record FullJitter(int attempts, Duration shortest, Duration longest) {
             @Override
             public Publisher<?> generateCompanion(Flux<RetrySignal> failures) {
                 return failures.concatMap(failure -> isRepeated(failure)
-                        ? Mono.delay(delay(failure.totalRetries()))
-                        : Mono.<Long>error(failure.failure()));
+                                ? Mono.delay(delay(failure.totalRetries()))
+                                : Mono.<Long>error(failure.failure()))
+                        .onErrorStop(); // G11: a skipped failure would leave the write without an end
             }
         };
     }

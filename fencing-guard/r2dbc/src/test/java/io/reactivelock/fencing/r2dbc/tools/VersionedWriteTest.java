@@ -137,6 +137,18 @@ class VersionedWriteTest extends ToolScenarios {
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
+    @Test
+    void theLastConflictIsReportedUnderOnErrorContinue() { // G11
+        insertAccount();
+
+        Outcome.of(writes.write(this::account, amount -> amount + 1, (connection, changed) -> Mono.just(0L))
+                        .onErrorContinue((e, value) -> {
+                            throw new AssertionError("the error was skipped", e);
+                        }))
+                .expectError(VersionConflictException.class)
+                .verify(PATIENCE);
+    }
+
     private Flux<Versioned<Long>> account(Connection connection) {
         return Flux.from(connection
                         .createStatement("SELECT version, amount FROM account WHERE id = $1")
