@@ -101,7 +101,8 @@ public final class LeaderElection {
         return locks.<T>withLockMany(request, term -> withNote(request, term, work))
                 .retryWhen(Retry.from(ends -> {
                     Setbacks setbacks = new Setbacks(request);
-                    return ends.concatMap(end -> setbacks.beforeNextCampaign(end.failure()));
+                    return ends.concatMap(end -> setbacks.beforeNextCampaign(end.failure()))
+                            .onErrorStop(); // G11: a skipped failure would leave the election without an end
                 }));
     }
 

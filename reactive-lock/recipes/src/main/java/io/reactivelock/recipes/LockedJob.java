@@ -100,8 +100,8 @@ public final class LockedJob {
                         context -> context.get(Run.class).start(lease).then(Mono.defer(() -> work.apply(lease)))));
         return Mono.usingWhen(
                 Mono.fromSupplier(Run::new),
-                run -> attempt.retryWhen(
-                                Retry.from(ends -> ends.concatMap(end -> run.beforeNextAttempt(end.failure()))))
+                run -> attempt.retryWhen(Retry.from(ends -> ends.concatMap(end -> run.beforeNextAttempt(end.failure()))
+                                .onErrorStop())) // G11: a skipped failure would leave the run without an end
                         .contextWrite(context -> context.put(Run.class, run)),
                 run -> run.end(Outcome.SUCCEEDED),
                 (run, e) -> run.end(e instanceof LeaseLostException ? Outcome.LOST : Outcome.FAILED),
@@ -153,7 +153,7 @@ public final class LockedJob {
      * @throws IllegalStateException if the backend keeps no notes
      */
     public Mono<JobRun> lastRun() {
-        return notes.read(request).mapNotNull(LockedJob::parse);
+        return notes.read(request).mapNotNull(LockedJob::parse).onErrorStop(); // G11
     }
 
     /** Returns null for a note that no job has written. */

@@ -60,7 +60,8 @@ final class Notes {
         Mono<T> silence = Mono.error(() -> unknown(request, "no answer within " + request.waitTime(), null));
         return Mono.defer(call)
                 .timeout(request.waitTime(), silence, timer)
-                .onErrorMap(e -> !(e instanceof LockBackendException), e -> unknown(request, "the backend failed", e));
+                .onErrorMap(e -> !(e instanceof LockBackendException), e -> unknown(request, "the backend failed", e))
+                .onErrorStop(); // G11: an unreadable note is not an absent note
     }
 
     private static LockBackendException unknown(LockRequest request, String message, @Nullable Throwable cause) {

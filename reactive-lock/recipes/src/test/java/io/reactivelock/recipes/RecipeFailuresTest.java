@@ -1,5 +1,6 @@
 package io.reactivelock.recipes;
 
+import static java.time.Instant.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
@@ -81,6 +83,48 @@ class RecipeFailuresTest {
 
         assertThat(held.leases().get(0).isValid()).isTrue();
         assertThat(held.isValid()).isFalse();
+    }
+
+    @Test
+    @DisplayName("G11: under onErrorContinue, a job and an election end with the failure of their work")
+    void failedWorkUnderOnErrorContinue() {
+        IllegalStateException failure = new IllegalStateException("as planned");
+        Mono<Object> job = LockedJob.create(locks, REQUEST, "one").skipIfHeld(lease -> Mono.error(failure));
+        Mono<Object> election = LeaderElection.create(locks, "one")
+                .lead(REQUEST, term -> Mono.error(failure))
+                .next();
+
+        for (Mono<Object> recipe : List.of(job, election)) {
+            assertThatThrownBy(() -> time.await(recipe.onErrorContinue((e, value) -> {})))
+                    .isSameAs(failure);
+            assertThat(server.heldBy("a")).isEmpty();
+        }
+    }
+
+    @Test
+    @DisplayName("G11: onErrorContinue applies to the operators of the work")
+    void workSeesOnErrorContinue() {
+        Mono<List<Integer>> work = Flux.just(0, 1).map(divisor -> 1 / divisor).collectList();
+        Mono<List<Integer>> job = LockedJob.create(locks, REQUEST, "one").skipIfHeld(lease -> work);
+        Mono<List<Integer>> election =
+                LeaderElection.create(locks, "one").lead(REQUEST, term -> work).single();
+
+        for (Mono<List<Integer>> recipe : List.of(job, election)) {
+            assertThat(time.await(recipe.onErrorContinue((e, value) -> {}))).containsExactly(1);
+        }
+    }
+
+    @Test
+    @DisplayName("G11: under onErrorContinue, an unreadable note is an error, not an absent note")
+    void unreadableNoteUnderOnErrorContinue() {
+        Mono<LockNote> malformed = Mono.just("high").map(token -> new LockNote(Long.parseLong(token), EPOCH, ""));
+        Mono<LockNote> unknownOutcome = Mono.just(new LockNote(1, EPOCH, "POSTPONED 0 one"));
+
+        assertThatThrownBy(() -> time.await(jobWithNotes(malformed).lastRun().onErrorContinue((e, value) -> {})))
+                .isInstanceOf(LockBackendException.class);
+        assertThatThrownBy(
+                        () -> time.await(jobWithNotes(unknownOutcome).lastRun().onErrorContinue((e, value) -> {})))
+                .isInstanceOf(IllegalArgumentException.class);
     }
 
     private void assertUnknown(LockedJob job, String reason) {
