@@ -61,7 +61,8 @@ final class EtcdNotes implements LockNotes {
     private Mono<Stored> stored(String name) {
         return members.call(name, KVGrpc.getRangeMethod(), TxnParts.range(keys.note(name), ByteString.EMPTY))
                 .filter(answer -> answer.getKvsCount() > 0)
-                .map(answer -> Stored.of(name, answer.getKvs(0)));
+                .map(answer -> Stored.of(name, answer.getKvs(0)))
+                .onErrorStop(); // G11: a malformed note is not an absent note
     }
 
     @Override

@@ -1,7 +1,12 @@
 package io.reactivelock.etcd;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockNotes;
 import io.reactivelock.testkit.ForeignEntryContract;
+import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.LossSignalsContract;
 import io.reactivelock.testkit.WaitQueueContract;
@@ -10,6 +15,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -59,6 +66,17 @@ class EtcdContractTest implements WaitQueueContract, LossSignalsContract, LockNo
                 entry(lockName, entry, "31"),
                 entry(lockName, "lock/" + lockName + "\0me", "31"),
                 entry(lockName, "lock/" + lockName + "\1", "high"));
+    }
+
+    @Test
+    @DisplayName("G11: under onErrorContinue, a malformed note is an error, not an absent note")
+    void malformedNoteUnderOnErrorContinue() {
+        String name = LockBackendContract.newName();
+        LockNotes notes = backend().notes().orElseThrow();
+        fixture.put("lock/" + name + "\2", "mine", 0);
+
+        assertThatThrownBy(() -> time().await(notes.read(name).onErrorContinue((e, value) -> {})))
+                .isInstanceOf(LockBackendException.class);
     }
 
     private static ForeignEntry entry(String lockName, String key, String value) {

@@ -32,6 +32,7 @@ final class MongoNotes implements LockNotes {
                         .first())
                 .map(note -> new LockNote(
                         note.getLong("token"), note.getDate("since").toInstant(), note.getString("text")))
+                .onErrorStop() // G11: a malformed note is not an absent note
                 .onErrorMap(e -> MongoErrors.of(name, e));
     }
 

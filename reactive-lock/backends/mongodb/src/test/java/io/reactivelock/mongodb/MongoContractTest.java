@@ -1,12 +1,21 @@
 package io.reactivelock.mongodb;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockNotes;
 import io.reactivelock.testkit.ForeignEntryContract;
+import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockNotesContract;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -46,6 +55,20 @@ class MongoContractTest implements ForeignEntryContract, LockNotesContract {
                 .append("lastToken", 1L)
                 .append("leaseMillis", 1L);
         return List.of(entry(lockName, mine), entry(lockName, text), entry(lockName, holder));
+    }
+
+    @Test
+    @DisplayName("G11: under onErrorContinue, a malformed note is an error, not an absent note")
+    void malformedNoteUnderOnErrorContinue() {
+        String name = LockBackendContract.newName();
+        LockNotes notes = backend().notes().orElseThrow();
+        fixture.put(new Document("_id", new Document("note", name))
+                .append("token", "high")
+                .append("at", Date.from(Instant.parse("9999-01-01T00:00:00Z")))
+                .append("keptMillis", 1L));
+
+        assertThatThrownBy(() -> time().await(notes.read(name).onErrorContinue((e, value) -> {})))
+                .isInstanceOf(LockBackendException.class);
     }
 
     private static ForeignEntry entry(String lockName, Document document) {

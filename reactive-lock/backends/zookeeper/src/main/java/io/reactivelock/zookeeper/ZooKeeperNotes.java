@@ -34,6 +34,7 @@ final class ZooKeeperNotes implements LockNotes {
         return sessions.get()
                 .map(OpenSession::requests)
                 .flatMap(request)
+                .onErrorStop() // G11: a malformed note is not an absent note
                 .onErrorMap(error -> ZooKeeperErrors.of(name, error))
                 .publishOn(Schedulers.parallel());
     }

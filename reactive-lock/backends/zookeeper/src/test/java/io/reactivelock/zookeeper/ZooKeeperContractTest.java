@@ -1,9 +1,13 @@
 package io.reactivelock.zookeeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockNotes;
 import io.reactivelock.testkit.ForeignEntryContract;
+import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.LossSignalsContract;
 import io.reactivelock.testkit.WaitQueueContract;
@@ -14,6 +18,8 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -74,6 +80,18 @@ class ZooKeeperContractTest implements WaitQueueContract, ForeignEntryContract, 
     public List<ForeignEntry> foreignEntries(String lockName) {
         String path = LockQueue.container(lockName);
         return List.of(entry(path, List.of(), "mine"), entry(path, List.of(path + "/mine"), ""));
+    }
+
+    @Test
+    @DisplayName("G11: under onErrorContinue, a malformed note is an error, not an absent note")
+    void malformedNoteUnderOnErrorContinue() {
+        String name = LockBackendContract.newName();
+        LockNotes notes = backend().notes().orElseThrow();
+        time().await(notes.write(name, 1, "text", SESSION));
+        ZooKeeperFixture.call(() -> fixture.admin.setData(NotePath.of(name).node(), "mine".getBytes(UTF_8), -1));
+
+        assertThatThrownBy(() -> time().await(notes.read(name).onErrorContinue((e, value) -> {})))
+                .isInstanceOf(LockBackendException.class);
     }
 
     private static ForeignEntry entry(String path, List<String> children, String data) {
