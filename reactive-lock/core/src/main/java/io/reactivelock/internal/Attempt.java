@@ -23,9 +23,10 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
             AtomicReferenceFieldUpdater.newUpdater(Attempt.class, Subscription.class, "upstream");
 
     final Seat seat;
+    final LockRequest request;
     private final NamedLock lock;
     private final BackendSession session;
-    private final AcquireSubscription waiter;
+    private final Context context;
     private final int tokens;
 
     /** The start of the grant's validity. (A5) */
@@ -36,34 +37,33 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
 
     private boolean replied;
 
+    /** Keeps no reference to the waiter, through which a driver could keep a dropped lease reachable. (C9) */
     Attempt(NamedLock lock, Seat seat, AcquireSubscription waiter, int tokens) {
         this.lock = lock;
         this.seat = seat;
-        this.waiter = waiter;
         this.tokens = tokens;
         session = lock.session;
-    }
-
-    LockRequest request() {
-        return waiter.request;
+        request = waiter.request;
+        context = waiter.context;
     }
 
     /** Sends the request. */
     @Override
     public void run() {
         sent = session.runtime.clock.timestamp();
-        session.runtime.timers.schedule(this, sent.nanos() + LeaseTerms.validityNanos(request()));
+        session.runtime.timers.schedule(this, sent.nanos() + LeaseTerms.validityNanos(request));
         ForeignCode.subscribe(this::call, this);
     }
 
     /** The backend gets the waiter's Context, but an {@code onErrorContinue} in it must not skip errors. (A4) */
     private Mono<AttemptResult> call() {
-        Mono<AttemptResult> reply = session.attempt(command(), seat.queues);
-        return currentContext().isEmpty() ? reply : reply.onErrorStop();
+        Mono<AttemptResult> reply = seat.queue == null
+                ? session.backend.tryAcquire(command())
+                : seat.queue.enqueue(command(), session.signals.checkInterval);
+        return context.isEmpty() ? reply : reply.onErrorStop();
     }
 
     private AcquireCommand command() {
-        LockRequest request = request();
         Permits permits = request.permits().orElse(Permits.LOCK);
         return new AcquireCommand(
                 request.name(), seat.holder, request.leaseTime(), request.tokenAbove(), tokens, permits);
@@ -71,12 +71,12 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
 
     @Nullable
     ServerTimeSample sample(@Nullable Duration serverTime) {
-        return serverTime == null ? null : new ServerTimeSample(request(), sent, serverTime);
+        return serverTime == null ? null : new ServerTimeSample(request, sent, serverTime);
     }
 
     @Override
     public Context currentContext() {
-        return waiter.context();
+        return context;
     }
 
     @Override
@@ -92,8 +92,8 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
         session.markReplied();
         session.runtime.timers.cancel(this);
         if (reply instanceof AttemptResult.Granted granted) {
-            long validUntil = sent.nanos() + LeaseTerms.validityNanos(request(), granted.leaseTime());
-            lock.onGranted(this, new Grant(seat.holder, granted, request(), sent, validUntil));
+            long validUntil = sent.nanos() + LeaseTerms.validityNanos(request, granted.leaseTime());
+            lock.onGranted(this, new Grant(seat.holder, granted, request, sent, validUntil));
         } else {
             lock.onBusy(this, reply);
         }
@@ -102,13 +102,13 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
     @Override
     public void onError(Throwable error) {
         session.runtime.timers.cancel(this);
-        lock.onFailure(this, BackendErrors.of(waiter.name(), error));
+        lock.onFailure(this, BackendErrors.of(request.name(), error));
     }
 
     @Override
     public void onComplete() {
         if (!replied) {
-            onError(BackendErrors.emptyReply(waiter.name(), "an attempt"));
+            onError(BackendErrors.emptyReply(request.name(), "an attempt"));
         }
     }
 
@@ -116,7 +116,7 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
     void onDue(long now) {
         session.runtime.signalThreads.run(() -> {
             ForeignCode.run("A driver threw while cancelling an attempt", () -> Operators.terminate(UPSTREAM, this));
-            lock.onFailure(this, BackendErrors.noReply(waiter.name(), request().leaseTime(), session.hasReplied()));
+            lock.onFailure(this, BackendErrors.noReply(request.name(), request.leaseTime(), session.hasReplied()));
         });
     }
 }

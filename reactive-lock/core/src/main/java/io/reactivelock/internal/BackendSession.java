@@ -1,8 +1,6 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.Holder;
-import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
@@ -15,20 +13,20 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * One client's use of one backend: its locks, requests, renewals and signals. The session hides whether the backend has
- * a queue. Permits get a second session, because their renewals and releases go to {@link LockBackend#permits()}.
+ * One client's use of one backend: its locks, requests, renewals and signals. Permits get a second session,
+ * because their renewals and releases go to {@link LockBackend#permits()}.
  */
 final class BackendSession {
     private static final Logger LOG = Loggers.getLogger(BackendSession.class);
 
+    final LockBackend backend;
+    final @Nullable WaitQueue waitQueue;
     final ClientRuntime runtime;
     final NamedLocks locks;
     final RenewalBatcher renewals;
     final BackendSignals signals;
     final RepeatedWarning failedCompensation;
 
-    private final LockBackend backend;
-    private final @Nullable WaitQueue waitQueue;
     private volatile boolean replied;
 
     BackendSession(LockBackend backend, ClientRuntime runtime) {
@@ -41,20 +39,6 @@ final class BackendSession {
         signals = new BackendSignals(waitQueue, backend.lossSignals().orElse(null), runtime);
         failedCompensation = new RepeatedWarning(
                 LOG, "Could not release an unclaimed grant; it expires after its lease time", runtime.clock::nanos);
-    }
-
-    boolean hasQueue() {
-        return waitQueue != null;
-    }
-
-    Mono<AttemptResult> attempt(AcquireCommand command, boolean queues) {
-        return queues && waitQueue != null
-                ? waitQueue.enqueue(command, signals.checkInterval)
-                : backend.tryAcquire(command);
-    }
-
-    Mono<Boolean> release(String name, Holder holder) {
-        return backend.release(name, holder);
     }
 
     /** Removes all that the backend may have for this holder: a grant, or a place in the queue. */

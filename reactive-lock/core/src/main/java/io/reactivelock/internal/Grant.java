@@ -114,13 +114,13 @@ final class Grant {
         return sent;
     }
 
-    /** Returns the end of validity for a lease of this request, which has its own drift margin. */
-    long validUntil(LockRequest request) {
-        return sent.nanos() + Math.min(validUntil - sent.nanos(), LeaseTerms.validityNanos(request));
+    /** Returns the end of validity for a lease. Each lease has its own drift margin, and so its own full validity. */
+    long validUntil(long fullValidity) {
+        return sent.nanos() + Math.min(validUntil - sent.nanos(), fullValidity);
     }
 
     boolean isValid(LockRequest request, Step step) {
-        return validUntil(request) - step.now > 0
+        return validUntil(LeaseTerms.validityNanos(request)) - step.now > 0
                 && !sent.precedesSuspension(
                         step.wallAhead, request.driftMargin().toNanos());
     }
@@ -141,16 +141,14 @@ final class Grant {
         retryAt = step.now + Math.min(delay, Math.max(remaining / 2, MIN_RETRY_NANOS));
     }
 
-    /** Returns the time of the next renewal for a lease of this request. */
-    long renewAt(LockRequest request) {
+    /** Returns the time of the next renewal for a lease with these terms. */
+    long renewAt(long requestedInterval, long fullValidity) {
         if (retrying) {
             return retryAt;
         }
-        long interval = LeaseTerms.renewalIntervalNanos(request);
         long validity = validUntil - sent.nanos();
-        if (validity < LeaseTerms.validityNanos(request)) {
-            interval = Math.min(interval, validity / 3); // the backend keeps less than the lease time
-        }
+        // The backend may keep the lock for less than the lease time.
+        long interval = validity < fullValidity ? Math.min(requestedInterval, validity / 3) : requestedInterval;
         // Rounding down to a sixteenth of the interval lets the renewals of many grants share a request.
         long due = sent.nanos() + interval;
         return due - Math.floorMod(due, Math.max(1, interval / 16));

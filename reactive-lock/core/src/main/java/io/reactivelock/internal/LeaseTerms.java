@@ -17,9 +17,4 @@ final class LeaseTerms {
         return Math.min(request.leaseTime().toNanos(), Durations.nanos(kept))
                 - request.driftMargin().toNanos();
     }
-
-    /** Returns zero for a lease without renewal. */
-    static long renewalIntervalNanos(LockRequest request) {
-        return request.renewalInterval().orElse(Duration.ZERO).toNanos();
-    }
 }

@@ -35,6 +35,9 @@ import reactor.util.Loggers;
 final class NamedLease implements Lease {
     private static final Logger LOG = Loggers.getLogger(NamedLease.class);
 
+    /** The longest time that a blocking subscriber of an ended lease can keep the waiters from asking the backend. */
+    private static final long MAX_ENDING_NANOS = 50_000_000;
+
     final NamedLock lock;
     final Grant grant;
     private final ClientRuntime runtime;
@@ -43,6 +46,10 @@ final class NamedLease implements Lease {
     private final @Nullable Object advancedFence;
     private final @Nullable AcquireSite site;
     private final long heldSince;
+    private final long marginNanos;
+
+    /** Zero for a lease without renewal. */
+    private final long intervalNanos;
 
     /** The lock stays taken until this time, however the lease ends. (C10) */
     private final long keptUntil;
@@ -52,8 +59,11 @@ final class NamedLease implements Lease {
     /** Needs no serialisation: only the step that ends the lease leads to a result. */
     private final Sinks.One<Boolean> result = Sinks.unsafe().one();
 
-    private volatile boolean held = true;
+    volatile boolean held = true;
+
+    /** The end of validity; after a release or a loss, the time of that event. */
     private volatile long validUntil;
+
     private volatile LeaseClock.Timestamp confirmed;
 
     /** The user's reference to this lease; null until it is delivered. */
@@ -67,13 +77,15 @@ final class NamedLease implements Lease {
         runtime = lock.session.runtime;
         request = waiter.request;
         site = waiter.site();
+        marginNanos = request.driftMargin().toNanos();
+        intervalNanos = request.renewalInterval().orElse(Duration.ZERO).toNanos();
         heldSince = grant.isUnused() ? grant.since : step.now;
         // heldSince is the earliest possible time of the grant, so a minimum counted from it could end early.
         keptUntil = step.now + request.holdAtLeast().orElse(Duration.ZERO).toNanos();
         advancedFence = grant.advancedFence();
         token = new FencingToken(grant.takeToken(), advancedFence == null ? waiter.holder() : grant.holder, name());
         confirmed = grant.sent();
-        validUntil = limitToMaxHold(grant.validUntil(request));
+        validUntil = endOfValidity();
     }
 
     // Under the lock's monitor
@@ -82,8 +94,12 @@ final class NamedLease implements Lease {
         return grant.holder.equals(grantHolder);
     }
 
-    private long limitToMaxHold(long time) {
-        return heldSince + Math.min(time - heldSince, maxHoldNanos());
+    private long endOfValidity() {
+        return heldSince + Math.min(grant.validUntil(fullValidity()) - heldSince, maxHoldNanos());
+    }
+
+    private long fullValidity() {
+        return request.leaseTime().toNanos() - marginNanos;
     }
 
     private boolean endsAtMaxHold() {
@@ -103,7 +119,7 @@ final class NamedLease implements Lease {
         if (now - validUntil >= 0) {
             return endsAtMaxHold() ? Reason.MAX_HOLD : Reason.EXPIRED;
         }
-        return confirmed.precedesSuspension(wallAhead, request.driftMargin().toNanos()) ? Reason.SUSPENDED : null;
+        return confirmed.precedesSuspension(wallAhead, marginNanos) ? Reason.SUSPENDED : null;
     }
 
     /** Returns the delay until the next renewal or the end of validity. */
@@ -112,12 +128,13 @@ final class NamedLease implements Lease {
     }
 
     private long renewalDueIn(Step step) {
-        boolean renews = held && !dropped && request.renewalInterval().isPresent() && !endsAtMaxHold();
-        return renews ? grant.renewAt(request) - step.now : Step.NEVER;
+        boolean renews = held && !dropped && intervalNanos > 0 && !endsAtMaxHold();
+        return renews ? grant.renewAt(intervalNanos, fullValidity()) - step.now : Step.NEVER;
     }
 
-    long batchEndsIn(Step step) {
-        return held ? grant.batchEndsIn(runtime.options, step) : Step.NEVER;
+    /** Returns the delay until the waiters behind this lease take a seat at the backend. */
+    long seatDueIn(Step step) {
+        return held ? grant.batchEndsIn(runtime.options, step) : validUntil + MAX_ENDING_NANOS - step.now;
     }
 
     /** Returns whether to send a renewal. It also plans the next one, because a reply can be lost silently. (B6) */
@@ -131,38 +148,39 @@ final class NamedLease implements Lease {
             step.signalOn(runtime.signalThreads, this::signalDrop);
             return false;
         }
-        grant.retryAfter(LeaseTerms.renewalIntervalNanos(request) / 2, validUntil - step.now, step);
+        grant.retryAfter(intervalNanos / 2, validUntil - step.now, step);
         return true;
     }
 
     void onRenewed(RenewalResult.Renewed reply, LeaseClock.Timestamp sent) {
         grant.extend(sent, LeaseTerms.validityNanos(request, reply.leaseTime()));
-        confirmed = grant.sent();
-        validUntil = limitToMaxHold(grant.validUntil(request));
+        if (held) {
+            confirmed = grant.sent();
+            validUntil = endOfValidity();
+        }
     }
 
     void onRenewalFailed(Throwable failure, Step step) {
         grant.recordFailure(failure);
-        grant.retryAfter(LeaseTerms.renewalIntervalNanos(request) / 8, validUntil - step.now, step);
+        grant.retryAfter(intervalNanos / 8, validUntil - step.now, step);
     }
 
     /** Returns false if the lease had ended already. */
-    boolean markReleased() {
-        boolean wasHeld = held;
+    boolean markEnded(Step step) {
+        if (!held) {
+            return false;
+        }
         held = false;
-        return wasHeld;
+        validUntil = step.now;
+        return true;
     }
 
     /** Ends the lease and its grant. Returns null if the lease had ended already. */
     @Nullable
     LeaseLoss markLost(Reason reason, Step step) {
         grant.end();
-        if (!held) {
-            return null;
-        }
-        held = false;
         Duration noticedAfter = Duration.ofNanos(Math.max(0, step.now - validUntil));
-        return new LeaseLoss(name(), token, reason, noticedAfter, grant.lastFailure());
+        return markEnded(step) ? new LeaseLoss(name(), token, reason, noticedAfter, grant.lastFailure()) : null;
     }
 
     boolean mayHandOff(Step step) {
@@ -221,11 +239,6 @@ final class NamedLease implements Lease {
     }
 
     // The user's view
-
-    /** Returns whether no release or loss was noticed so far. Unlike {@link #isValid}, it reads no clock. */
-    boolean isHeld() {
-        return held;
-    }
 
     @Override
     public boolean isValid() {

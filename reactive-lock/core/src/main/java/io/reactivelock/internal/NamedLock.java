@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 
 /**
- * The state of one lock name in one client.
+ * The state of one lock name in one client, for all acquires that {@link NamedLocks} lets share it.
  *
  * <pre>
  * waiters | seat  | lease  | decision after every event
@@ -26,14 +26,14 @@ import reactor.core.CoreSubscriber;
  * none    | none  | none   | end this object
  * some    | none  | none   | take a seat, and send an attempt
  * some    | none  | held   | take a seat when the batch of local hand-offs ends (F11)
- * some    | none  | ending | wait until the work is cancelled and the release is sent (B7)
+ * some    | none  | ending | take a seat when the release is sent, or after 50 ms (B7)
  * some    | due   | any    | send the next attempt
  * any     | any   | any    | if the client is closing, fail the waiters and lose the lease (C7)
  * </pre>
  *
- * <p>Each event is one {@link Step} under this object's monitor, the only one for the lock name. The event changes the
- * {@link Waiters}, the {@link Seat} or the {@link NamedLease}; then {@link #decide} applies the table. Calls to
- * subscribers, drivers and schedulers are effects of the step, and run after the monitor is released.
+ * <p>Each event is one {@link Step} under this object's monitor. The event changes the {@link Waiters}, the
+ * {@link Seat} or the {@link NamedLease}, which have no monitor of their own; then {@link #decide} applies the table.
+ * Calls to subscribers, drivers and schedulers are effects of the step, and run after the monitor is released.
  */
 final class NamedLock extends TimerEntry {
     /** The request that created this object. All waiters share its lock name and lease time. */
@@ -63,28 +63,27 @@ final class NamedLock extends TimerEntry {
     // Steps and decisions
 
     private void step(Consumer<Step> event) {
-        Runnable effects = apply(event, false);
-        runtime.timers.arm(); // first, so that a blocking subscriber delays no renewal (B8)
-        if (effects != null) {
-            Step.run(effects);
-        }
+        apply(event, null);
     }
 
-    private void stepOnTimer(Consumer<Step> event) {
-        Runnable effects = apply(event, true);
-        if (effects != null) {
-            runtime.signalThreads.run(effects); // the timer's thread runs no user code (G6)
-        }
+    /** Takes a step for a timer or a renewal, whose threads must not run user code. (B8, G6) */
+    private void stepInBackground(Consumer<Step> event) {
+        apply(event, runtime.signalThreads);
     }
 
-    private @Nullable Runnable apply(Consumer<Step> event, boolean onTimer) {
+    private void apply(Consumer<Step> event, @Nullable SignalThreads effectThreads) {
         LeaseClock.Timestamp time = runtime.clock.read(); // outside the monitor: the scheduler may be the user's
+        Runnable effects;
         synchronized (this) {
-            currentStep.begin(time, onTimer);
+            currentStep.begin(time);
             loseIfInvalid(currentStep);
             event.accept(currentStep);
             decide(currentStep);
-            return currentStep.end();
+            effects = currentStep.end(effectThreads);
+        }
+        runtime.timers.arm(); // first, so that a blocking subscriber delays no renewal
+        if (effects != null) {
+            Step.run(effects);
         }
     }
 
@@ -109,11 +108,12 @@ final class NamedLock extends TimerEntry {
     }
 
     private void askBackend(AcquireSubscription first, Step step) {
-        if (seat == null && (lease == null || lease.batchEndsIn(step) <= 0)) {
+        if (seat == null && (lease == null || lease.seatDueIn(step) <= 0)) {
             takeSeat(first);
         }
         if (seat != null && seat.dueIn(step) <= 0) {
-            seat.send(this, first, Math.min(waiters.size(), runtime.options.localHandOffLeases()), step);
+            int tokens = Math.min(waiters.size(), runtime.options.localHandOffLeases()); // one per local hand-off
+            step.send(seat.expect(new Attempt(this, seat, first, tokens)));
         }
     }
 
@@ -121,8 +121,8 @@ final class NamedLock extends TimerEntry {
         // Each seat needs its own holder, because the compensation of an earlier seat may still be pending.
         Holder holder = hadSeat ? runtime.holders.next() : first.holder();
         hadSeat = true;
-        seat = new Seat(session, terms, holder, !singleTry && session.hasQueue());
-        if (seat.queues) {
+        seat = new Seat(session, terms, holder, singleTry ? null : session.waitQueue);
+        if (seat.queue != null) {
             session.signals.addSeat(holder, this); // before the first attempt, because a signal can overtake its reply
         }
     }
@@ -147,7 +147,7 @@ final class NamedLock extends TimerEntry {
         if (seat != null) {
             delay = Math.min(delay, seat.dueIn(step));
         } else if (lease != null && !waiters.isEmpty()) {
-            delay = Math.min(delay, lease.batchEndsIn(step));
+            delay = Math.min(delay, lease.seatDueIn(step));
         }
         if (delay == Step.NEVER) {
             runtime.timers.cancel(this);
@@ -158,7 +158,7 @@ final class NamedLock extends TimerEntry {
 
     @Override
     void onDue(long now) {
-        stepOnTimer(step -> {
+        stepInBackground(step -> {
             if (lease != null && lease.startRenewalIfDue(step)) {
                 session.renewals.add(lease.grant, this, step.now);
             }
@@ -182,7 +182,7 @@ final class NamedLock extends TimerEntry {
     }
 
     void onDeadline(AcquireSubscription waiter) {
-        stepOnTimer(step -> waiters.fail(waiter, deadlineError(waiter), step));
+        stepInBackground(step -> waiters.fail(waiter, deadlineError(waiter), step));
     }
 
     private LockException deadlineError(AcquireSubscription waiter) {
@@ -197,7 +197,7 @@ final class NamedLock extends TimerEntry {
 
     void onGranted(Attempt attempt, Grant grant) {
         step(step -> {
-            if (!grant.isValid(attempt.request(), step)) {
+            if (!grant.isValid(attempt.request, step)) {
                 failAttempt(attempt, BackendErrors.lateGrant(terms.name()), step);
             } else if (attempt.seat.onGranted(attempt, step)) {
                 accept(grant, GrantPath.ATTEMPT, step);
@@ -213,7 +213,7 @@ final class NamedLock extends TimerEntry {
             if (singleTry) {
                 waiters.endAll(AcquireSubscription::completeEmpty, step);
             } else {
-                waiters.countFirst(step);
+                waiters.admitFirst(step);
                 step.send(session.signals::listenForTurns);
             }
         });
@@ -272,7 +272,7 @@ final class NamedLock extends TimerEntry {
     // Events of the grant. They reach its current lease, even if a hand-off replaced the lease that asked. (F10)
 
     void onRenewed(RenewalResult.Renewed reply, LeaseClock.Timestamp sent) {
-        step(step -> {
+        stepInBackground(step -> {
             if (lease != null && lease.uses(reply.holder())) {
                 lease.onRenewed(reply, sent);
                 loseIfInvalid(step);
@@ -281,7 +281,7 @@ final class NamedLock extends TimerEntry {
     }
 
     void onRenewalFailed(Holder holder, Throwable failure) {
-        step(step -> {
+        stepInBackground(step -> {
             if (lease != null && lease.uses(holder)) {
                 lease.onRenewalFailed(failure, step);
             }
@@ -289,7 +289,7 @@ final class NamedLock extends TimerEntry {
     }
 
     void onTaken(Holder holder) {
-        step(step -> {
+        stepInBackground(step -> {
             if (lease != null && lease.uses(holder)) {
                 lose(Reason.TAKEN, step);
             }
@@ -309,7 +309,7 @@ final class NamedLock extends TimerEntry {
     /** Ends the lease first and passes the lock on in a second step, so that a loss in between stops a hand-off. */
     void release(NamedLease released, CoreSubscriber<? super Boolean> caller) {
         step(step -> {
-            if (released.markReleased()) {
+            if (released.markEnded(step)) {
                 step.signal(() -> passOn(released, caller));
             } else {
                 step.signal(() -> released.subscribeToResult(caller));
@@ -342,6 +342,7 @@ final class NamedLock extends TimerEntry {
         NamedLease lost = lease;
         LeaseLoss loss = lost == null ? null : lost.markLost(reason, step);
         if (lost != null && loss != null) {
+            runtime.pendingWork.enter(); // a new grant may replace the lease, and this lock may end before the signal
             step.signalOn(runtime.signalThreads, () -> afterLoss(lost, loss));
         }
     }
@@ -350,9 +351,10 @@ final class NamedLock extends TimerEntry {
     private void afterLoss(NamedLease lost, LeaseLoss loss) {
         lost.signalLoss(loss);
         step(step -> returnGrant(lost, loss.reason() == Reason.TAKEN ? null : lost.compensation(step), step));
+        runtime.pendingWork.exit();
     }
 
-    /** Keeps the state "ending" until the release is sent, so that the next attempt cannot overtake it. */
+    /** Keeps the state "ending" until the release has started, so that the next attempt follows it. */
     private void returnGrant(NamedLease last, @Nullable ReleaseTask release, Step step) {
         last.grant.end();
         session.signals.removeGrant(last.grant.holder);

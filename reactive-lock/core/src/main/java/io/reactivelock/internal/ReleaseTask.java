@@ -73,7 +73,7 @@ final class ReleaseTask extends TimerEntry implements CoreSubscriber<Boolean> {
         if (keptUntil - createdAt > 0 && keptUntil - session.runtime.clock.nanos() > 0) {
             return session.expireAt(request.name(), holder, keptUntil);
         }
-        return result == null ? session.leave(request.name(), holder) : session.release(request.name(), holder);
+        return result == null ? session.leave(request.name(), holder) : session.backend.release(request.name(), holder);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.reactivelock.LockException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 final class Seat {
     final Holder holder;
 
-    /** Whether an attempt that finds the lock held leaves an entry in the backend's queue. */
-    final boolean queues;
+    /** The backend's queue; null if it has none, or for a single try. */
+    final @Nullable WaitQueue queue;
 
     private final BackendSession session;
     private final LockRequest terms;
@@ -52,11 +53,11 @@ final class Seat {
     private @Nullable Duration heldFor;
     private @Nullable ServerTimeSample serverTime;
 
-    Seat(BackendSession session, LockRequest terms, Holder holder, boolean queues) {
+    Seat(BackendSession session, LockRequest terms, Holder holder, @Nullable WaitQueue queue) {
         this.session = session;
         this.terms = terms;
         this.holder = holder;
-        this.queues = queues;
+        this.queue = queue;
     }
 
     /** Returns the delay until the next attempt. */
@@ -67,11 +68,11 @@ final class Seat {
         return woken ? 0 : parkedUntil - step.now;
     }
 
-    /** Sends an attempt on the terms of the first waiter, with a token for each possible local hand-off. */
-    void send(NamedLock lock, AcquireSubscription first, int tokens, Step step) {
+    /** Records an attempt that is about to be sent, and returns it. */
+    Attempt expect(Attempt attempt) {
         woken = false;
-        pending = new Attempt(lock, this, first, tokens);
-        step.send(pending);
+        pending = attempt;
+        return attempt;
     }
 
     void wake() {
@@ -91,7 +92,7 @@ final class Seat {
     }
 
     boolean onBusy(Attempt attempt, AttemptResult reply, Step step) {
-        if (!settle(attempt, queues, step)) {
+        if (!settle(attempt, queue != null, step)) {
             return false;
         }
         failure = null;
@@ -114,7 +115,7 @@ final class Seat {
     private void parkAndPoll(AttemptResult.Busy reply, Step step) {
         heldFor = reply.remaining();
         serverTime = null;
-        long delay = queues
+        long delay = queue != null
                 ? backOff().queued(session.runtime.options.maxBackOff(), heldFor)
                 : backOff().polling(retries++, heldFor);
         parkedUntil = step.now + delay;

@@ -18,17 +18,16 @@ final class Step {
     /** See {@link LeaseClock.Timestamp#wallAhead}. */
     long wallAhead;
 
-    private boolean onTimer;
+    private @Nullable Runnable dispatches;
     private @Nullable Runnable sends;
     private @Nullable Runnable signals;
 
-    void begin(LeaseClock.Timestamp time, boolean onTimerThread) {
+    void begin(LeaseClock.Timestamp time) {
         now = time.nanos();
         wallAhead = time.wallAhead();
-        onTimer = onTimerThread;
     }
 
-    /** Adds a call to the backend, or other bookkeeping. Sends precede signals, so that no subscriber delays them. */
+    /** Adds a call to the backend, or other bookkeeping. Sends precede signals, because subscribers can block. */
     void send(Runnable effect) {
         sends = append(sends, effect);
     }
@@ -38,19 +37,18 @@ final class Step {
         signals = append(signals, effect);
     }
 
-    /** Adds a call to a subscriber that must run on a signal thread, such as the signal of a loss. */
+    /** Adds a call to a subscriber as its own task, which is submitted before all other effects. */
     void signalOn(SignalThreads threads, Runnable effect) {
-        if (onTimer) {
-            signal(effect); // all effects of a timer run there
-        } else {
-            send(() -> threads.run(effect));
-        }
+        dispatches = append(dispatches, () -> threads.run(effect));
     }
 
-    /** Ends the step, and returns its effects in order, or null if it has none. */
+    /** Ends the step, and returns its effects or null. If threads are given, the sends and signals move there. */
     @Nullable
-    Runnable end() {
-        Runnable effects = signals == null ? sends : append(sends, signals);
+    Runnable end(@Nullable SignalThreads threads) {
+        Runnable inOrder = signals == null ? sends : append(sends, signals);
+        Runnable rest = inOrder == null || threads == null ? inOrder : () -> threads.run(inOrder);
+        Runnable effects = rest == null ? dispatches : append(dispatches, rest);
+        dispatches = null;
         sends = null;
         signals = null;
         return effects;

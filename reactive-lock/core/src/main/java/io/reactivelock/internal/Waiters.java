@@ -31,19 +31,19 @@ final class Waiters {
     void add(AcquireSubscription waiter, boolean behindLease, Step step) {
         waiter.node = queue.add(waiter);
         if (behindLease || queue.size() > 1) {
-            count(waiter, step);
+            admit(waiter, step);
         }
     }
 
-    void countFirst(Step step) {
+    void admitFirst(Step step) {
         AcquireSubscription first = queue.first();
         if (first != null && !first.counted) {
-            count(first, step);
+            admit(first, step);
         }
     }
 
     /** Counts the waiter against {@code maxWaiters}, or fails it. (F7) */
-    private void count(AcquireSubscription waiter, Step step) {
+    private void admit(AcquireSubscription waiter, Step step) {
         if (limit.enter()) {
             waiter.counted = true;
             step.signal(waiter::onQueued);

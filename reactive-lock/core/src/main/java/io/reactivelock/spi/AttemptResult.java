@@ -25,7 +25,7 @@ public sealed interface AttemptResult {
             Duration leaseTime,
             @Nullable Object fence) implements AttemptResult {
         /**
-         * Creates a grant. The lease time must not be null.
+         * Creates a grant. The token must be positive, and the lease time must not be null.
          *
          * @param token the value of the fencing token, positive
          * @param tokens the number of consecutive values that this grant reserves, starting at the token; 1 or more. No
@@ -37,6 +37,9 @@ public sealed interface AttemptResult {
          *     commit, as returned by {@code FencingGuard.fence()}; null if the holder must advance the fence itself
          */
         public Granted {
+            if (token < 1) {
+                throw new IllegalArgumentException("the token of a grant must be positive, but was " + token);
+            }
             Objects.requireNonNull(leaseTime, "leaseTime");
         }
 

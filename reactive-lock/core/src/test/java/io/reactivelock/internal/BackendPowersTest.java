@@ -75,6 +75,13 @@ class BackendPowersTest {
     }
 
     @Test
+    void aGrantNeedsAPositiveToken() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new AttemptResult.Granted(0, 1, false, ofSeconds(1)))
+                .withMessage("the token of a grant must be positive, but was 0");
+    }
+
+    @Test
     void leaseTimesAreRoundedUpToTheUnit() {
         LeaseTimes times = new LeaseTimes(ofSeconds(2), ofSeconds(60), ofSeconds(1));
         assertThat(times.roundUp(ofMillis(2_001))).isEqualTo(ofSeconds(3));

@@ -10,6 +10,8 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -205,6 +207,28 @@ class LeaseOwnershipTest {
         time.advanceTimeBy(ofSeconds(4));
         assertThat(backend.renewals).hasSize(1);
         assertThat(kept).hasSize(1);
+    }
+
+    @Test
+    @DisplayName("C9: a driver that keeps the subscriber of an attempt does not keep the lease")
+    void notKeptByTheDriver() {
+        List<Object> keptByDriver = new ArrayList<>();
+        ScriptedBackend keeping = new ScriptedBackend() {
+            @Override
+            public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
+                return Mono.fromDirect(subscriber -> {
+                    keptByDriver.add(subscriber);
+                    super.tryAcquire(command).subscribe(subscriber);
+                });
+            }
+        };
+        keeping.onAttempt = attempt -> keeping.granted(attempt, 7);
+        user = new WeakReference<>(
+                LockClient.create(keeping, options).acquire(REQUEST).block());
+
+        forgotten();
+
+        assertThat(keptByDriver).hasSize(1);
     }
 
     @Test

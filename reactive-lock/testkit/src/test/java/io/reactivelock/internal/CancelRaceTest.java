@@ -170,7 +170,7 @@ class CancelRaceTest {
     }
 
     private void expectNothingLeft() {
-        assertThat(client.lockSession.hasQueue()).isTrue();
+        assertThat(client.lockSession.waitQueue).isNotNull();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         while (!left().isEmpty() && System.nanoTime() - deadline < 0) {
             System.gc(); // finds what was dropped

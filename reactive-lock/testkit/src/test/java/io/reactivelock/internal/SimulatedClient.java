@@ -59,7 +59,7 @@ public final class SimulatedClient {
 
     /** Whether the engine has noticed no end of the lease; unlike {@link Lease#isValid()} a look that changes nothing. */
     public static boolean isHeld(Lease lease) {
-        return ((LeaseHandle) lease).lease.isHeld();
+        return ((LeaseHandle) lease).lease.held;
     }
 
     /** What the engine still holds, in words; nothing once all acquires have ended and all leases are released. */
