@@ -90,4 +90,27 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>pit-core</id>
+      <properties>
+        <pit.report>core</pit.report>
+        <!-- Properties, so that -D can narrow a run. -->
+        <targetClasses>io.reactivelock.*</targetClasses>
+        <targetTests>io.reactivelock.*</targetTests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <configuration>
+              <mutationThreshold>75</mutationThreshold>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

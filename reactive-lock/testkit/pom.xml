@@ -88,40 +88,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- PIT mutates core from here, because this class path has the tests of core and the contracts. -->
-    <profile>
-      <id>pit-core</id>
-      <properties>
-        <pit.report>core</pit.report>
-        <!-- Properties, so that -D can narrow a run. -->
-        <targetClasses>io.reactivelock.*</targetClasses>
-        <targetTests>io.reactivelock.*</targetTests>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.pitest</groupId>
-            <artifactId>pitest-maven</artifactId>
-            <configuration>
-              <mutationThreshold>75</mutationThreshold>
-              <crossModule>true</crossModule>
-              <excludedClasses>
-                <param>io.reactivelock.testkit.*</param>
-              </excludedClasses>
-              <!-- These tests race threads, wait in real time, or test the testkit alone. -->
-              <excludedTestClasses>
-                <param>*LincheckTest</param>
-                <param>*RaceTest</param>
-                <param>*.SlowSubscriberTest</param>
-                <param>*.InMemoryLockBackend*Test</param>
-                <param>*.LeftoversExtensionTest</param>
-              </excludedTestClasses>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

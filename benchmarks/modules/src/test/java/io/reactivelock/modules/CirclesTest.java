@@ -64,10 +64,11 @@ class CirclesTest {
 
     private static final class Hidden implements Hiding {}
 
-    /** Omits public interfaces, which users implement or replace in their tests. */
+    /** Omits public interfaces, which users implement, and functional ones, whose lambdas have no class to count. */
     private static List<String> withOneImplementation(JavaClasses classes) {
         return classes.stream()
                 .filter(type -> type.isInterface() && !type.getModifiers().contains(JavaModifier.PUBLIC))
+                .filter(type -> !type.isAnnotatedWith(FunctionalInterface.class))
                 .filter(type -> type.getAllSubclasses().size() == 1)
                 .map(JavaClass::getName)
                 .toList();

@@ -4,6 +4,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.reactivelock.Holder;
@@ -16,9 +17,11 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.LeaseTimes;
+import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.RenewalResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
@@ -72,6 +75,37 @@ class BackendPowersTest {
                 .isThrownBy(() -> client.acquire(LockRequest.of("a").leaseTime(ofSeconds(15))));
         assertThatNoException()
                 .isThrownBy(() -> client.acquire(LockRequest.of("a").leaseTime(ofSeconds(60))));
+    }
+
+    @Test // I7
+    void permitsFailAtCallTimeIfTheBackendHasNone() {
+        assertThatIllegalStateException()
+                .isThrownBy(() -> client().acquire(REQUEST.permits(1, 3)))
+                .withMessageContaining("no permits");
+    }
+
+    @Test // I8, C7
+    void permitsGoToTheirOwnBackendAndAreNotHandedOff() {
+        ScriptedBackend locks = new ScriptedBackend() {
+            @Override
+            public Optional<LockBackend> permits() {
+                return Optional.of(backend);
+            }
+        };
+        LockClient client =
+                LockClient.create(locks, LockClientOptions.defaults().scheduler(time));
+        subscribe(client.acquire(REQUEST.permits(1, 3)));
+        subscribe(client.acquire(REQUEST.permits(2, 3)));
+        backend.granted(0, 7);
+        backend.granted(1, 8);
+
+        client.close().subscribe();
+
+        assertThat(backend.commands)
+                .extracting(command -> command.permits().count())
+                .containsExactly(1, 2);
+        assertThat(backend.log).containsExactly("try", "try", "release", "release");
+        assertThat(locks.log).isEmpty();
     }
 
     @Test

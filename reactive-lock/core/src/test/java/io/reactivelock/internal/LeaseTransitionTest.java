@@ -26,11 +26,15 @@ import reactor.test.scheduler.VirtualTimeScheduler;
  */
 class LeaseTransitionTest {
     private static final int READINGS = 6;
+    private static final LockRequest REQUEST =
+            LockRequest.of("a").leaseTime(ofSeconds(10)).driftMargin(ofMillis(100));
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final InterruptedTime clock = new InterruptedTime(time);
     private final ScriptedBackend backend = new ScriptedBackend();
     private final List<Object> signals = new ArrayList<>();
+    private final LockClient client =
+            LockClient.create(backend, LockClientOptions.defaults().scheduler(clock));
     private final Lease lease = acquired();
 
     @AfterEach
@@ -40,9 +44,7 @@ class LeaseTransitionTest {
 
     private Lease acquired() {
         List<Lease> leases = new ArrayList<>();
-        LockClient.create(backend, LockClientOptions.defaults().scheduler(clock))
-                .acquire(LockRequest.of("a").leaseTime(ofSeconds(10)).driftMargin(ofMillis(100)))
-                .subscribe(leases::add);
+        client.acquire(REQUEST).subscribe(leases::add);
         backend.granted(0, 7);
         return leases.get(0);
     }
@@ -100,6 +102,19 @@ class LeaseTransitionTest {
 
         assertThat(lease.isValid()).isFalse();
         assertThat(backend.releases.size() + lossesSignalled()).isEqualTo(1);
+    }
+
+    @RepeatedTest(READINGS) // G5
+    void anAcquireThatFindsItsLockEndedJoinsANewOne(RepetitionInfo reading) {
+        clock.atReading(reading.getCurrentRepetition(), this::release);
+        List<Lease> next = new ArrayList<>();
+
+        client.acquire(REQUEST).subscribe(next::add);
+
+        release(); // in case there are fewer readings
+        backend.granted(1, 8);
+        assertThat(backend.log).containsExactly("try", "release", "try");
+        assertThat(next).hasSize(1);
     }
 
     private int lossesSignalled() {

@@ -12,12 +12,14 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientDisposedException;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
@@ -250,6 +252,76 @@ class LocalHandOffTest {
         assertThat(tokens()).containsExactly(7L, 51L);
     }
 
+    @Test // A1
+    void aGrantWhoseWaiterHasLeftIsReturnedIfItsTokenIsTooLowForTheNext() {
+        Disposable first = acquire();
+        acquire(REQUEST.tokenAbove(7));
+        first.dispose();
+
+        backend.granted(0, 7);
+
+        assertThat(leases).isEmpty();
+        assertThat(backend.log).containsExactly("enqueue", "leave", "enqueue");
+        assertThat(backend.commands.get(1).tokenAbove()).isEqualTo(7);
+    }
+
+    @Test // F10
+    void aLossBetweenTheStepsOfAReleaseStopsTheHandOff() {
+        client = client(100, ofSeconds(30));
+        acquired(2, false);
+        time.advanceTimeBy(ofSeconds(3));
+        last().lost().subscribe(loss -> {}, e -> {}, () -> backend.renewed(0, false));
+
+        last().release().subscribe();
+
+        assertThat(leases).hasSize(1);
+        assertThat(backend.log).containsExactly("renew", "release", "enqueue");
+    }
+
+    @Test // B3
+    void theLateLossOfAnEarlierGrantDoesNotEndTheNextLease() {
+        acquired(2, false);
+        time.advanceTimeBy(ofSeconds(3));
+        last().release().subscribe();
+        backend.granted(1, 20);
+
+        backend.renewed(0, false);
+
+        assertThat(tokens()).containsExactly(7L, 20L);
+        assertThat(last().isValid()).isTrue();
+    }
+
+    @Test // E2
+    void onlyTheFirstLeaseOfAGrantHasAdvancedItsFence() {
+        acquire();
+        acquire();
+        backend.attempts
+                .get(0)
+                .tryEmitValue(new AttemptResult.Granted(7, 2, false, REQUEST.leaseTime(), "fence"))
+                .orThrow();
+        last().release().subscribe();
+
+        assertThat(leases).extracting(lease -> lease.hasAdvanced("fence")).containsExactly(true, false);
+        assertThat(leases.get(0).hasAdvanced("another fence")).isFalse();
+    }
+
+    @Test // G7
+    void nothingIsLeftAfterTheLastRelease() {
+        DefaultLockClient watched = (DefaultLockClient) client;
+        acquired(2, false);
+        last().release().subscribe();
+        last().release().subscribe();
+        backend.releases.get(0).tryEmitValue(true).orThrow();
+
+        assertThat(List.<Number>of(
+                        watched.runtime.timers.size(),
+                        watched.runtime.pendingWork.count(),
+                        watched.runtime.waiterLimit.count(),
+                        watched.lockSession.signals.size(),
+                        watched.lockSession.locks.size()))
+                .allMatch(count -> count.longValue() == 0);
+    }
+
     @Test
     void aBackendThatIgnoresTheNumberToExceedIsNotAskedForEver() {
         acquire(REQUEST.tokenAbove(50));
@@ -349,6 +421,23 @@ class LocalHandOffTest {
     }
 
     @Test
+    void aReleaseWithinADeliveryDefersTheNextOfTheSameLockOnly() {
+        List<String> order = new ArrayList<>();
+        client.acquire(REQUEST.name("b")).subscribe(lease -> order.add("other lock"));
+        client.acquire(REQUEST).subscribe(lease -> {
+            lease.release().subscribe();
+            backend.granted(0, 7);
+            order.add("first returns");
+        });
+        client.acquire(REQUEST).subscribe(lease -> order.add("second"));
+
+        backend.granted(1, 7, 2, false);
+
+        assertThat(order).containsExactly("other lock", "first returns", "second");
+    }
+
+    @Test
+    @Tag("long")
     void aLongQueueIsNoDeepStack() {
         client = client(100_000, ofSeconds(1));
         int count = 50_000;

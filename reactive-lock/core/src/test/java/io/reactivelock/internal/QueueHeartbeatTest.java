@@ -16,6 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -86,6 +87,7 @@ class QueueHeartbeatTest {
     }
 
     @Test
+    @Tag("long")
     void tenThousandWaitersCostAtMostTwentyCallsASecond() {
         wait(10_000);
         time.advanceTimeBy(ofSeconds(60));

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -58,6 +59,7 @@ class SignalStreamTest {
 
     @Test
     @DisplayName("are asked for no more than a waiting acquire asks, while they are refused")
+    @Tag("long")
     void isPatient() {
         for (int i = 0; i < 100_000; i++) {
             ends.add(Flux.error(new LockBackendException("a", Kind.PERMANENT, "the role may not log in", null)));

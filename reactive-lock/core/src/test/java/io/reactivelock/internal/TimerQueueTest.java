@@ -190,7 +190,7 @@ class TimerQueueTest {
         Entry entry = new Entry();
         queue.schedule(entry, 1_000);
         queue.close();
-        queue.schedule(new Entry(), 1_000);
+        assertThat(queue.place(new Entry(), 1_000)).isFalse();
         time.advanceTimeBy(Duration.ofSeconds(1));
         assertThat(entry.closed).isTrue();
         assertThat(fired).isEmpty();

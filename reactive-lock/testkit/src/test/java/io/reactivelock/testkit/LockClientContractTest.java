@@ -2,7 +2,6 @@ package io.reactivelock.testkit;
 
 import io.reactivelock.spi.LockBackend;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -43,7 +42,6 @@ class LockClientContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
-    @Tag("real-time")
     class OnRealTime implements LockCancellationContract, LockQueueContract {
         private final LockBackend backend = InMemoryLockBackend.create();
 
