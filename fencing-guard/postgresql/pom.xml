@@ -50,7 +50,7 @@
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
             <configuration>
-              <mutationThreshold>75</mutationThreshold>
+              <mutationThreshold>89</mutationThreshold>
             </configuration>
           </plugin>
         </plugins>

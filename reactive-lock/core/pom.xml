@@ -106,7 +106,7 @@
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
             <configuration>
-              <mutationThreshold>75</mutationThreshold>
+              <mutationThreshold>82</mutationThreshold>
             </configuration>
           </plugin>
         </plugins>

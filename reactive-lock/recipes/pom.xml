@@ -86,7 +86,7 @@
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
             <configuration>
-              <mutationThreshold>60</mutationThreshold>
+              <mutationThreshold>83</mutationThreshold>
               <excludedTestClasses>
                 <param>*.PostgresFenceTest</param>
               </excludedTestClasses>

@@ -75,7 +75,7 @@
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
             <configuration>
-              <mutationThreshold>90</mutationThreshold>
+              <mutationThreshold>93</mutationThreshold>
               <excludedTestClasses>
                 <param>*.RecordSimulationTest</param>
               </excludedTestClasses>
