@@ -237,6 +237,17 @@ public final class MongoReplicaSet implements AutoCloseable {
     }
 
     /**
+     * Waits until a restarted or resumed member is a secondary or the primary. If another member stops earlier, the set
+     * may be unable to elect a primary.
+     *
+     * @param member the member's index
+     */
+    public void awaitRecovery(int member) {
+        Member recovering = members.get(member);
+        recovering.await("complete", () -> recovering.is("secondary") || recovering.is("isWritablePrimary"));
+    }
+
+    /**
      * Suspends a member's process. While suspended, it notices neither the passing time nor an election.
      *
      * @param member the member's index

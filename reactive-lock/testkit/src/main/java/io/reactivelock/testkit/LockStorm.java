@@ -86,6 +86,18 @@ public final class LockStorm {
                 .cache();
         work.subscribe();
 
+        try {
+            disturb(length, fault);
+            over = true;
+            work.block(PATIENCE);
+        } finally {
+            over = true; // also after a failed fault, or the clients would keep working
+            Mono.when(clients.stream().map(LockClient::close).toList()).block(PATIENCE);
+        }
+        System.out.println(this);
+    }
+
+    private void disturb(Duration length, Consumer<? super Random> fault) {
         Random random = new Random(SEED);
         Mono.delay(length).subscribe(passed -> calm = true);
         while (!calm) {
@@ -97,10 +109,6 @@ public final class LockStorm {
                 .repeat(() -> grants.get() <= SECONDS)
                 .take(PATIENCE)
                 .blockLast();
-        over = true;
-        work.block(PATIENCE);
-        Mono.when(clients.stream().map(LockClient::close).toList()).block(PATIENCE);
-        System.out.println(this);
     }
 
     private Mono<Void> workOn(LockClient client, LockRequest request) {
