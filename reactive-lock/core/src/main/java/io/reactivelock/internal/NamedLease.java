@@ -210,12 +210,8 @@ final class NamedLease implements Lease {
     }
 
     void confirmHandOff(CoreSubscriber<? super Boolean> caller) {
-        setResult(true);
+        ReleaseTask.signalCaller(() -> result.tryEmitValue(true));
         subscribeToResult(caller);
-    }
-
-    private void setResult(boolean freed) {
-        ForeignCode.run("A subscriber threw while handling the result of a release", () -> result.tryEmitValue(freed));
     }
 
     void subscribeToResult(CoreSubscriber<? super Boolean> caller) {
@@ -223,7 +219,7 @@ final class NamedLease implements Lease {
     }
 
     void signalLoss(LeaseLoss loss) {
-        setResult(false);
+        ReleaseTask.signalCaller(() -> result.tryEmitValue(false));
         lost.emit(loss);
         runtime.observation.lost(this, loss, heldSince);
     }

@@ -213,7 +213,7 @@ final class ReleaseTask extends TimerEntry implements CoreSubscriber<Boolean> {
         }
     }
 
-    private static void signalCaller(Runnable signal) {
+    static void signalCaller(Runnable signal) {
         ForeignCode.run("A subscriber threw while handling the result of a release", signal);
     }
 

@@ -47,7 +47,8 @@ final class PostgresConnections {
     }
 
     <T> Mono<List<T>> onDedicated(SqlCall<T> call) {
-        return translated(call.what(), dedicated.get().flatMap(connection -> onDedicated(connection, call)));
+        return translated(
+                call.what(), dedicated.get().flatMap(connection -> dedicated.send(connection, call.on(connection))));
     }
 
     /** Sends a statement that belongs to one session, such as LISTEN. */

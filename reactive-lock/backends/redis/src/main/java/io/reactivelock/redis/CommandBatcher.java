@@ -86,12 +86,18 @@ final class CommandBatcher {
             return;
         }
         for (List<Runnable> callbacks = sendLoop(); !callbacks.isEmpty(); callbacks = sendLoop()) {
-            delivering = Thread.currentThread();
-            try {
-                callbacks.forEach(Runnable::run);
-            } finally {
-                delivering = null;
-            }
+            List<Runnable> due = callbacks;
+            whileDelivering(() -> due.forEach(Runnable::run));
+        }
+    }
+
+    /** Marks this thread, so that the commands that subscribers submit meanwhile leave together afterwards. */
+    private void whileDelivering(Runnable delivery) {
+        delivering = Thread.currentThread();
+        try {
+            delivery.run();
+        } finally {
+            delivering = null;
         }
     }
 
@@ -246,12 +252,7 @@ final class CommandBatcher {
             deliver(batch, reply, error);
             return; // the enclosing delivery drains
         } else {
-            delivering = Thread.currentThread();
-            try {
-                deliver(batch, reply, error);
-            } finally {
-                delivering = null;
-            }
+            whileDelivering(() -> deliver(batch, reply, error));
         }
         drain();
     }

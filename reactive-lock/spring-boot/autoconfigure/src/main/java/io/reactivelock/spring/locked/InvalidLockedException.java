@@ -38,10 +38,6 @@ final class InvalidLockedException extends IllegalStateException {
                 + ClassUtils.getQualifiedMethodName(method) + ": ";
     }
 
-    String description() {
-        return description;
-    }
-
     String action() {
         return action;
     }
@@ -50,7 +46,7 @@ final class InvalidLockedException extends IllegalStateException {
     static final class Analyzer extends AbstractFailureAnalyzer<InvalidLockedException> {
         @Override
         protected FailureAnalysis analyze(Throwable rootFailure, InvalidLockedException cause) {
-            return new FailureAnalysis(cause.description(), cause.action(), cause);
+            return new FailureAnalysis(cause.description, cause.action(), cause);
         }
     }
 }

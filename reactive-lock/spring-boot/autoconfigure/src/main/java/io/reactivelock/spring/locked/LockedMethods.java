@@ -231,11 +231,10 @@ final class LockedMethods {
         private LockRequest withDurations(LockRequest terms) {
             Optional<Duration> leaseTime = duration("leaseTime");
             Optional<Duration> holdAtLeast = duration("holdAtLeast");
-            LockRequest before = terms;
             boolean longer = leaseTime
-                    .filter(value -> value.compareTo(before.leaseTime()) >= 0)
+                    .filter(value -> value.compareTo(terms.leaseTime()) >= 0)
                     .isPresent();
-            LockRequest request = longer ? before.leaseTime(leaseTime.get()) : before;
+            LockRequest request = longer ? terms.leaseTime(leaseTime.get()) : terms;
             if (holdAtLeast.isPresent()) {
                 request = request.holdAtLeast(holdAtLeast.get());
             }
