@@ -85,9 +85,9 @@
     <jmh.version>1.37</jmh.version>
     <xchart.version>4.0.3</xchart.version>
     <vectorgraphics2d.version>0.13</vectorgraphics2d.version>
-    <redisson.version>4.7.0</redisson.version>
-    <spring-integration.version>7.1.0</spring-integration.version>
-    <shedlock.version>7.9.0</shedlock.version>
+    <redisson.version>4.8.0</redisson.version>
+    <spring-integration.version>7.2.1</spring-integration.version>
+    <shedlock.version>7.10.1</shedlock.version>
     <shedlock-r2dbc.version>5.10.2</shedlock-r2dbc.version>
 
     <!-- tests and servers for tests -->
