@@ -50,14 +50,13 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
     private final RedisConnections connections;
     private final RedisOptions options;
     private final RedisLocks locks;
-    private final RedisSignals signals;
+    private final RedisWaitQueue queue;
 
     private RedisLockBackend(RedisConnections connections, RedisOptions options) {
         this.connections = connections;
         this.options = options;
         this.locks = new RedisLocks(connections, options);
-        boolean confirmsHandOffs = options.replicas() != null || options.legacyKeyPrefix() != null;
-        this.signals = new RedisSignals(requireNonNull(connections.pubSub), locks.channel, confirmsHandOffs);
+        this.queue = new RedisWaitQueue(connections, locks);
     }
 
     private static RedisLockBackend on(RedisConnections connections) {
@@ -308,8 +307,7 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
-        Mono<AttemptResult> attempt = locks.attempt(command, checkInterval);
-        return options.legacyKeyPrefix() == null ? attempt : signals.expectIfQueued(attempt);
+        return queue.enqueue(command, checkInterval);
     }
 
     @Override
@@ -324,20 +322,18 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<Void> leave(String name, Holder holder) {
-        return locks.leave(name, holder);
+        return queue.leave(name, holder);
     }
 
     @Override
     public Flux<WaitSignal> signals() {
-        return signals.signals();
+        return queue.signals();
     }
 
-    /** Empty in a Cluster, where no node knows all locks, and with a legacy key prefix. Waiters then check instead. */
+    /** Empty in a Cluster, where the backend sends its own heartbeat to each node, and with a legacy key prefix. */
     @Override
     public Optional<Mono<Void>> heartbeat() {
-        return connections.topology == ONE_MASTER && options.legacyKeyPrefix() == null
-                ? Optional.of(locks.heartbeat().doFirst(signals::expectMessage))
-                : Optional.empty();
+        return queue.heartbeat();
     }
 
     String channel() {
@@ -371,7 +367,7 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<Void> connect() {
-        return signals.connect().then(locks.connect());
+        return queue.connect().then(locks.connect());
     }
 
     @Override

@@ -63,10 +63,11 @@ final class RedisLocks extends ScriptBackend {
 
     /** Uses the configured topology: if the server has shards, the script itself shortens the check interval. */
     @Override
-    Template<AttemptResult> encode(AcquireCommand command, @Nullable Duration checkInterval, RedisTopology discovered) {
+    Template<AttemptResult> encode(
+            AcquireCommand command, @Nullable Duration checkInterval, int stretch, RedisTopology discovered) {
         long expiry =
                 ScriptFormat.millis(command.leaseTime()) + options.retention().toMillis();
-        String queue = checkInterval == null ? "" : queueTerms(command, checkInterval, connections.topology);
+        String queue = checkInterval == null ? "" : queueTerms(command, checkInterval, stretch, connections.topology);
         String terms = expiry + " " + command.tokenAbove() + ' ' + command.tokens() + ' ' + queue;
         return Template.attempt(retentionDigits, terms, command.leaseTime());
     }

@@ -37,13 +37,15 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
         this.ping = ping;
         this.signals = connections.pubSub == null
                 ? null
-                : new RedisSignals(connections.pubSub, channel, options.replicas() != null);
+                : new RedisSignals(
+                        connections.pubSub, channel, options.replicas() != null, new LocalTurns(), message -> false);
     }
 
     @Override
-    Template<AttemptResult> encode(AcquireCommand command, @Nullable Duration checkInterval, RedisTopology topology) {
+    Template<AttemptResult> encode(
+            AcquireCommand command, @Nullable Duration checkInterval, int stretch, RedisTopology topology) {
         Permits permits = command.permits();
-        String queue = checkInterval == null ? "" : ' ' + queueTerms(command, checkInterval, topology);
+        String queue = checkInterval == null ? "" : ' ' + queueTerms(command, checkInterval, stretch, topology);
         String argument = permits.count() + " " + permits.limit() + ' ' + times(command.leaseTime()) + ' '
                 + command.tokenAbove() + queue;
         return Template.attempt(argument, "", command.leaseTime());

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Renews many leases with few calls of {@code renew.lua}. A failed call does not affect the others. */
 final class RedisRenewals {
@@ -23,20 +24,20 @@ final class RedisRenewals {
     private static final Holder NO_HOLDER = new Holder(0, 0);
 
     private final RedisScript script;
-
     private final ScriptKeys keys;
     private final MasterCheck master;
     private final LazyConnection<?> source;
+    private final RenewalNotices notices;
 
     /**
      * @param source provides the connection for renewals
      */
     RedisRenewals(RedisScript script, ScriptKeys keys, MasterCheck master, LazyConnection<?> source) {
         this.script = script;
-
         this.keys = keys;
         this.master = master;
         this.source = source;
+        this.notices = new RenewalNotices(source, Schedulers.parallel());
     }
 
     /** Sends all calls at once, so that a silent node delays only its own leases. */
@@ -81,11 +82,12 @@ final class RedisRenewals {
             values.add(Long.toString(ScriptFormat.millis(renewal.leaseTime())).getBytes(US_ASCII));
         }
         return source.watch(connection, script.run(connection, declared, values).flatMap(master::confirm))
+                .doOnNext(reply -> notices.collect(declared.get(0), reply))
                 .flatMapMany(reply -> Flux.range(0, call.size()).map(i -> result(call.get(i), reply.charAt(i) == '1')))
                 // While a slot moves, a node rejects keys that are on two nodes, but it redirects a single key.
                 .onErrorResume(
-                        e -> call.size() > 1 && RedisErrors.isSlotMoving(e),
-                        e -> send(connection, call.stream().map(List::of).toList(), scope))
+                        e -> (call.size() > 1 || keys.renewalsReadQueues(scope)) && RedisErrors.isSlotMoving(e),
+                        e -> send(connection, call.stream().map(List::of).toList(), ScriptKeys.Scope.MOVING_SLOT))
                 .onErrorResume(e -> keys.narrow(scope, e) == ScriptKeys.Scope.SLOT, e -> renew(connection, call))
                 .onErrorMap(e -> RedisErrors.map(call.get(0).name(), source.server(), e));
     }
@@ -100,7 +102,7 @@ final class RedisRenewals {
     Mono<Void> ping(StatefulConnection<String, String> connection) {
         return script.run(
                         connection,
-                        keys.ofRenewals(List.of("ping"), ScriptKeys.Scope.SLOT),
+                        keys.ofRenewals(List.of("ping"), ScriptKeys.Scope.MOVING_SLOT),
                         List.of(bytes(NO_HOLDER), bytes(NO_HOLDER)))
                 .then();
     }

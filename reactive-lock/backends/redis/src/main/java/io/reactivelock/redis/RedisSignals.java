@@ -11,6 +11,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import reactor.core.publisher.Flux;
@@ -31,13 +32,22 @@ final class RedisSignals {
     /** Makes a waiter confirm each hand-off with an attempt: the grant may lack its replicas, or its legacy keys. */
     private final boolean confirmsHandOffs;
 
+    private final LocalTurns turns;
+
+    /** Takes the messages that are no signals, and returns false for all others. */
+    private final Predicate<String> interceptor;
+
     RedisSignals(
             LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> connection,
             String channel,
-            boolean confirmsHandOffs) {
+            boolean confirmsHandOffs,
+            LocalTurns turns,
+            Predicate<String> interceptor) {
         this.connection = connection;
         this.channel = channel;
         this.confirmsHandOffs = confirmsHandOffs;
+        this.turns = turns;
+        this.interceptor = interceptor;
     }
 
     /**
@@ -85,7 +95,6 @@ final class RedisSignals {
     private Flux<WaitSignal> untilReplaced(StatefulRedisPubSubConnection<String, String> opened) {
         return Flux.<WaitSignal>create(sink -> new Subscription(opened, sink).start())
                 .doFirst(connection::expectReply)
-                .doOnNext(signal -> connection.ended(opened, null))
                 .takeUntilOther(connection.whenReplaced(opened))
                 .onErrorComplete(e -> connection.isReplaced(opened));
     }
@@ -108,13 +117,16 @@ final class RedisSignals {
         return connection.get().then().onErrorMap(e -> RedisErrors.map(RedisErrors.NO_LOCK, connection.server(), e));
     }
 
-    /** Parses a message of {@code lock-rules.lua} or {@code queue.lua}. */
+    /** Parses a message of {@code lock-rules.lua}, {@code queue.lua} or {@code renew.lua}. */
     private WaitSignal parse(String message) {
         if (message.isEmpty()) {
             return new WaitSignal.Heartbeat();
         }
         if (message.equals("?")) {
             return new WaitSignal.Recheck(); // the server may have dropped this client's waiters
+        }
+        if (message.startsWith("?")) {
+            return new WaitSignal.Turn(Holder.parse(message.substring(1))); // the awaited lease was shortened
         }
         String[] words = message.split(" ", -1);
         if (words.length == 1) {
@@ -152,13 +164,27 @@ final class RedisSignals {
         private void subscribe() {
             connection.async().subscribe(channel).whenComplete((done, error) -> {
                 if (error != null && !sink.isCancelled()) {
-                    sink.error(error);
+                    fail(error);
                 }
             });
         }
 
+        private void fail(Throwable error) {
+            if (turns.removeListener(sink)) {
+                sink.next(new WaitSignal.Recheck()); // waiters that rely on a local turn have to poll again
+            }
+            sink.error(error);
+        }
+
+        /** Only Redis proves to the watchdog that the connection works; a local turn does not. */
+        private void receive(WaitSignal signal) {
+            RedisSignals.this.connection.ended(connection, null);
+            sink.next(signal);
+        }
+
         private void stop() {
             connection.removeListener(this);
+            turns.removeListener(sink);
             try {
                 connection.async().unsubscribe(channel).whenComplete((done, error) -> {
                     if (error != null) {
@@ -174,7 +200,11 @@ final class RedisSignals {
         @Override
         public void subscribed(String subscribed, long count) {
             if (subscribed.equals(channel)) {
-                sink.next(new WaitSignal.Recheck());
+                turns.addListener(sink);
+                if (sink.isCancelled()) { // stop() may have come first
+                    turns.removeListener(sink);
+                }
+                receive(new WaitSignal.Recheck());
             }
         }
 
@@ -191,12 +221,15 @@ final class RedisSignals {
             if (from.equals(channel)) {
                 WaitSignal signal;
                 try {
+                    if (interceptor.test(message)) {
+                        return;
+                    }
                     signal = parse(message);
                 } catch (RuntimeException e) {
                     LOG.warn("Ignored a foreign message on {}: {}", channel, message, e);
                     return;
                 }
-                sink.next(signal);
+                receive(signal);
             }
         }
     }

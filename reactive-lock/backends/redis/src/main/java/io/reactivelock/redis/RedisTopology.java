@@ -10,7 +10,7 @@ enum RedisTopology {
 
     /**
      * A call is bound to one slot, and Lettuce pipelines the calls to each node, so each command is sent alone and at
-     * once. No node knows all locks, so a heartbeat cannot cover all waiters of a client.
+     * once. No node knows all locks, so {@link ClusterWaiters} replaces the single heartbeat.
      */
     CLUSTER(1, Integer.MAX_VALUE);
 

@@ -32,14 +32,16 @@ abstract class ScriptBackend implements LockBackend {
             int tokens,
             Permits permits,
             @Nullable Duration checkInterval,
+            int stretch,
             RedisTopology topology,
             Template<AttemptResult> template) {
-        boolean fits(AcquireCommand command, @Nullable Duration interval, RedisTopology current) {
+        boolean fits(AcquireCommand command, @Nullable Duration interval, int times, RedisTopology current) {
             return tokenAbove == command.tokenAbove()
                     && tokens == command.tokens()
                     && leaseTime.equals(command.leaseTime())
                     && permits.equals(command.permits())
                     && Objects.equals(checkInterval, interval)
+                    && stretch == times
                     && topology == current;
         }
     }
@@ -55,16 +57,18 @@ abstract class ScriptBackend implements LockBackend {
      * Encodes an attempt as the header of the script describes it.
      *
      * @param checkInterval how often the first waiter checks the lock; null for an attempt that does not join the queue
+     * @param stretch the factor by which a quiet waiter lengthens the interval; 1 outside {@link ClusterWaiters}
      * @param topology the topology as discovered so far
      */
     abstract Template<AttemptResult> encode(
-            AcquireCommand command, @Nullable Duration checkInterval, RedisTopology topology);
+            AcquireCommand command, @Nullable Duration checkInterval, int stretch, RedisTopology topology);
 
     /** Encodes the part of an attempt that makes it join the queue. Both scripts read the same. */
-    final String queueTerms(AcquireCommand command, Duration checkInterval, RedisTopology topology) {
+    final String queueTerms(AcquireCommand command, Duration checkInterval, int stretch, RedisTopology topology) {
         long claimTime = Math.min(ScriptFormat.millis(command.leaseTime()), ScriptFormat.millis(options.claimTime()));
         int oneServer = topology == RedisTopology.ONE_MASTER ? 1 : 0;
-        return ScriptFormat.millis(checkInterval) + " " + claimTime + ' ' + oneServer + ' ' + channel;
+        int mode = stretch > 1 ? stretch : oneServer;
+        return ScriptFormat.millis(checkInterval) + " " + claimTime + ' ' + mode + ' ' + channel;
     }
 
     @Override
@@ -73,24 +77,29 @@ abstract class ScriptBackend implements LockBackend {
     }
 
     final Mono<AttemptResult> attempt(AcquireCommand command, @Nullable Duration checkInterval) {
+        return attempt(command, checkInterval, 1);
+    }
+
+    final Mono<AttemptResult> attempt(AcquireCommand command, @Nullable Duration checkInterval, int stretch) {
         Mono<AttemptResult> attempt =
-                LockCommand.of(batcher, templateOf(command, checkInterval), command.name(), command.holder());
+                LockCommand.of(batcher, templateOf(command, checkInterval, stretch), command.name(), command.holder());
         Replicas replicas = options.replicas();
         return replicas == null ? attempt : replicas.confirm(this, command, attempt);
     }
 
-    private Template<AttemptResult> templateOf(AcquireCommand command, @Nullable Duration checkInterval) {
+    private Template<AttemptResult> templateOf(AcquireCommand command, @Nullable Duration checkInterval, int stretch) {
         RedisTopology topology = batcher.keys.topology();
         EncodedAttempt encoded = last;
-        if (encoded == null || !encoded.fits(command, checkInterval, topology)) {
+        if (encoded == null || !encoded.fits(command, checkInterval, stretch, topology)) {
             encoded = new EncodedAttempt(
                     command.leaseTime(),
                     command.tokenAbove(),
                     command.tokens(),
                     command.permits(),
                     checkInterval,
+                    stretch,
                     topology,
-                    encode(command, checkInterval, topology));
+                    encode(command, checkInterval, stretch, topology));
             last = encoded;
         }
         return encoded.template();

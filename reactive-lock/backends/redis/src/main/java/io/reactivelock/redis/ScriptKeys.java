@@ -98,8 +98,15 @@ final class ScriptKeys {
         }
         if (scope == Scope.SERVER) {
             keys.add(prefix + ":watched");
+        } else if (renewalsReadQueues(scope)) {
+            names.forEach(name -> keys.addAll(List.of(of(name) + ":wait", of(name) + ":waiters")));
         }
         return keys;
+    }
+
+    /** Returns whether a renewal looks for the quiet waiters of {@link ClusterWaiters}. */
+    boolean renewalsReadQueues(Scope scope) {
+        return scope == Scope.SLOT && topology() == RedisTopology.CLUSTER && !hasLegacy();
     }
 
     RedisTopology topology() {

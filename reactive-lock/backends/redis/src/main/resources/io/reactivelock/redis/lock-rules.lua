@@ -8,7 +8,8 @@
 -- outlives the lease by the retention, so the lease has ended when the key's remaining time is no longer than that.
 --
 -- A waiter's details in queue.lua: "<claim time> <retention> <token floor> <token count> <channel> <1 if its client
--- sends heartbeats, else 0> <the Cluster node that got its attempt, or nothing>".
+-- sends heartbeats, 2 if it is quiet, else 0> <the Cluster node that got its attempt, 0 if unknown, or nothing>".
+-- A quiet waiter is the first of its queue in a Cluster. It checks rarely, and renew.lua reports renewals to it.
 --
 -- Heartbeats need a server without shards, and three more kinds of keys:
 --   <prefix>:watched       a sorted set of contended locks, by the end of their lease in µs. A waiter knows the end of
@@ -184,20 +185,24 @@ end
 local function parse_attempt(command, terms)
   local expiry, floor, count, interval, claim, heartbeats, channel =
     match(terms, '^(%d+) (%d+) (%d+) (%d*) ?(%d*) ?(%d*) ?(%S*)$', 24)
+  local stretch = tonumber(heartbeats)
   interval, heartbeats = tonumber(interval), heartbeats == '1'
   if heartbeats and not watched_key then -- shards behind one address: the waiter has to check, as in a Cluster
     interval, heartbeats = math.min(interval, SHARD_CHECK), false
   end
   return {
     holder = sub(command, 1, 16), expiry = expiry, retention = sub(command, 17), floor = floor, count = count,
-    channel = channel, heartbeats = heartbeats, claim = claim,
+    channel = channel, heartbeats = heartbeats, claim = claim, stretch = stretch,
   }, interval
 end
 
-local function enqueue(lock, request, interval)
+local function enqueue(lock, request, interval, left)
+  local is_quiet = request.stretch > 1 and left and left > 2 * interval
+    and (not lock.contended or call('ZRANK', lock.key .. ':wait', request.holder) == 0)
+  interval = is_quiet and interval * request.stretch or interval
   batch.arrivals = batch.arrivals + 1
   local details = request.claim .. ' ' .. request.retention .. ' ' .. request.floor .. ' ' .. request.count .. ' '
-    .. request.channel .. (request.heartbeats and ' 1 ' or ' 0 ') .. (node_id(request) or '')
+    .. request.channel .. (request.heartbeats and ' 1 ' or is_quiet and ' 2 ' or ' 0 ') .. (node_id(request) or '0')
   return queue.enqueue(lock.key, request.holder, time + batch.arrivals, interval, math.huge, details)
 end
 
@@ -207,7 +212,7 @@ local function attempt(lock, request, interval)
   if lock.holder == request.holder and (left or not lock.contended) then
     write(lock, request.expiry) -- a repeated attempt keeps its token
   else
-    check_after = interval and (left or lock.contended) and enqueue(lock, request, interval)
+    check_after = interval and (left or lock.contended) and enqueue(lock, request, interval, left)
     if not left then
       left = pass_on(lock, request) or 1
     elseif check_after and not lock.contended then

@@ -11,6 +11,7 @@
 --          ?                           check a lock that a heartbeat has reported as due
 --        The terms are "<key expiry, ms> <token floor> <token count> ". An attempt that joins the queue adds
 --        "<check interval, ms> <claim time, ms> <1 if the client sends heartbeats, else 0> <client's channel>".
+--        In a Cluster, a number above 1 in place of the 0 stretches the interval of a quiet waiter by that factor.
 -- Reply  one line per command
 --          <token>[ <token count> <1 if others wait, else 0>]   granted; " 1 0" is omitted
 --          b<remaining ms>                                      busy
