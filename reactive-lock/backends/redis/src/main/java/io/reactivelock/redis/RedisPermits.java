@@ -18,6 +18,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** The permits of one key prefix, on {@code permits.lua}. They share the connections of the locks. */
 final class RedisPermits extends ScriptBackend implements WaitQueue {
@@ -27,6 +28,7 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
 
     private final CommandBatcher renewals;
     private final Mono<Void> ping;
+    private final PermitLines lines;
 
     /** Null for a polling backend. */
     private final @Nullable RedisSignals signals;
@@ -35,10 +37,11 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
         super(connections, options, ScriptKeys.ofPermits(connections.discovered, options.keyPrefix()), SCRIPT, channel);
         this.renewals = new CommandBatcher(connections.renewals, connections.renewalsMaster, batcher.keys, SCRIPT);
         this.ping = ping;
+        LocalTurns turns = new LocalTurns();
+        this.lines = new PermitLines(turns, Schedulers.parallel());
         this.signals = connections.pubSub == null
                 ? null
-                : new RedisSignals(
-                        connections.pubSub, channel, options.replicas() != null, new LocalTurns(), message -> false);
+                : new RedisSignals(connections.pubSub, channel, options.replicas() != null, turns, message -> false);
     }
 
     @Override
@@ -57,7 +60,8 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
-        return Objects.requireNonNull(signals, "signals").expectIfQueued(attempt(command, checkInterval));
+        Mono<AttemptResult> attempt = attempt(command, checkInterval);
+        return lines.enqueue(command, Objects.requireNonNull(signals, "signals").expectIfQueued(attempt));
     }
 
     @Override
@@ -74,12 +78,12 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return LockCommand.of(batcher, RELEASE, name, holder);
+        return lines.release(name, holder, LockCommand.of(batcher, RELEASE, name, holder));
     }
 
     @Override
     public Mono<Void> leave(String name, Holder holder) {
-        return LockCommand.of(batcher, LEAVE, name, holder);
+        return lines.leave(name, holder, LockCommand.of(batcher, LEAVE, name, holder));
     }
 
     @Override

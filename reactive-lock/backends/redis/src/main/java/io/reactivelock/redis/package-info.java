@@ -17,8 +17,11 @@
  * </ol>
  *
  * <p>Permits take the same path through {@code RedisPermits}, {@code permits.lua} and {@code permit-rules.lua}.
- * {@code RedisRenewals} runs {@code renew.lua} on a second connection. The header of each script describes its formats.
- * Clients of different versions share a server, so stored values and published messages must not change.
+ * {@code PermitLines} delays their attempts while the client's own requests use up the limit. {@code ClusterWaiters}
+ * spares the checks of idle waiters in a Cluster. {@code RedisRenewals} runs {@code renew.lua} on a second connection.
+ *
+ * <p>The header of each script describes its formats. Clients of different versions share a server, so stored values
+ * and published messages must not change.
  */
 @NullMarked
 package io.reactivelock.redis;
