@@ -39,7 +39,7 @@ final class EtcdGrants {
         }
         AttemptResult granted =
                 new AttemptResult.Granted(own.token(), 1, state.entries().size() > 1, command.leaseTime());
-        return state.isJustWritten(command.holder())
+        return state.justWritten()
                 ? Mono.just(granted)
                 : leases.renew(command.name(), own).flatMap(alive -> alive ? Mono.just(granted) : tryAcquire(command));
     }

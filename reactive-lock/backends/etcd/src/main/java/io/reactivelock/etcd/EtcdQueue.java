@@ -76,7 +76,7 @@ final class EtcdQueue {
         int place = state.placeOf(holder);
         Mono<AttemptResult> queued = Mono.fromSupplier(() -> new AttemptResult.Queued(
                 state.remaining(), checkAfter(checkInterval, place), Duration.ofNanos(clock.nanos())));
-        return state.isJustWritten(holder)
+        return state.justWritten()
                 ? queued
                 : leases.renew(state.name(), state.entries().get(place)).then(queued);
     }

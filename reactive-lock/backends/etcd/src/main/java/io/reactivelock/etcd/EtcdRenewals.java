@@ -54,8 +54,7 @@ final class EtcdRenewals {
             }
             LockEntry own = state.entries().get(place);
             return entries.change(state, own, due.leaseTime(), own.raised())
-                    .flatMap(changed ->
-                            changed.isJustWritten(due.holder()) ? Mono.just(result(due, true)) : change(due));
+                    .flatMap(changed -> changed.justWritten() ? Mono.just(result(due, true)) : change(due));
         });
     }
 

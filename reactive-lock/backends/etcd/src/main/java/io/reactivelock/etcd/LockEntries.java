@@ -36,7 +36,7 @@ final class LockEntries {
 
     Mono<LockState> read(String name) {
         return members.call(name, KVGrpc.getRangeMethod(), TxnParts.range(keys.entries(name), keys.end(name)))
-                .map(answer -> LockState.of(name, answer.getHeader().getRevision(), answer));
+                .map(answer -> LockState.of(name, answer));
     }
 
     /**

@@ -16,18 +16,25 @@ import org.jspecify.annotations.Nullable;
  * @param entries the holder, followed by the waiters
  * @param raised the last token if a token was raised above the revisions, otherwise 0
  * @param raisedAt the revision that stored the raised token, or 0
+ * @param justWritten whether the request that read this state also wrote its holder's entry, with a fresh etcd lease.
+ *     Revisions cannot tell this, because they stand still on an idle server
  */
-record LockState(String name, long revision, List<LockEntry> entries, long raised, long raisedAt) {
-    /** Parses the reply to the last operation of a transaction. */
+record LockState(String name, long revision, List<LockEntry> entries, long raised, long raisedAt, boolean justWritten) {
+    /** Parses the reply to a conditional write of an entry. Its last operation has read the lock. */
     static LockState of(String name, TxnResponse answer) {
         int last = answer.getResponsesCount() - 1;
         return of(
                 name,
                 answer.getHeader().getRevision(),
-                answer.getResponses(last).getResponseRange());
+                answer.getResponses(last).getResponseRange(),
+                answer.getSucceeded());
     }
 
-    static LockState of(String name, long revision, RangeResponse answer) {
+    static LockState of(String name, RangeResponse answer) {
+        return of(name, answer.getHeader().getRevision(), answer, false);
+    }
+
+    private static LockState of(String name, long revision, RangeResponse answer, boolean justWritten) {
         List<LockEntry> entries = new ArrayList<>(answer.getKvsCount());
         long raised = 0;
         long raisedAt = 0;
@@ -40,7 +47,7 @@ record LockState(String name, long revision, List<LockEntry> entries, long raise
             }
         }
         entries.sort(Comparator.comparingLong(LockEntry::created));
-        return new LockState(name, revision, entries, raised, raisedAt);
+        return new LockState(name, revision, entries, raised, raisedAt, justWritten);
     }
 
     private static long number(String name, KeyValue stored) {
@@ -57,7 +64,7 @@ record LockState(String name, long revision, List<LockEntry> entries, long raise
 
     /** Returns the state after the holder has left. */
     LockState withoutFirst() {
-        return new LockState(name, revision, entries.subList(1, entries.size()), raised, raisedAt);
+        return new LockState(name, revision, entries.subList(1, entries.size()), raised, raisedAt, false);
     }
 
     /** Returns the place in the queue: 0 if the holder has the lock, -1 if it has no entry. */
@@ -68,12 +75,6 @@ record LockState(String name, long revision, List<LockEntry> entries, long raise
             }
         }
         return -1;
-    }
-
-    /** Returns whether the transaction that read this state also wrote the holder's entry, with a fresh etcd lease. */
-    boolean isJustWritten(Holder holder) {
-        int place = placeOf(holder);
-        return place >= 0 && entries.get(place).modified() == revision;
     }
 
     /** Returns how long the lock stays held at most without a renewal, or null if it is free. */

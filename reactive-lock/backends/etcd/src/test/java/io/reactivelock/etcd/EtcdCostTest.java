@@ -71,6 +71,26 @@ class EtcdCostTest {
     }
 
     @Test
+    @DisplayName("B1, F1: a repeated attempt renews the etcd lease, even if its entry was the server's last write")
+    void renewsOnAnIdleServer() {
+        String name = name();
+        Holder holder = holder();
+        Holder waiter = holder();
+        get(fixture.backend.tryAcquire(command(name, holder)));
+        long before = metric("etcd_debugging_lease_renewed_total");
+
+        assertThat(get(fixture.backend.tryAcquire(command(name, holder)))).isInstanceOf(Granted.class);
+        assertThat(metric("etcd_debugging_lease_renewed_total")).isEqualTo(before + 1);
+
+        get(fixture.backend.enqueue(command(name, waiter), PATIENCE));
+        assertThat(get(fixture.backend.enqueue(command(name, waiter), PATIENCE)))
+                .isInstanceOf(Queued.class);
+        assertThat(metric("etcd_debugging_lease_renewed_total")).isEqualTo(before + 2);
+        get(fixture.backend.leave(name, waiter).thenReturn(true));
+        get(fixture.backend.release(name, holder));
+    }
+
+    @Test
     @DisplayName("C10: a lock comes free when its lease time is over, not when its etcd lease ends, which is later")
     void endsInTime() {
         EtcdLockBackend backend = fixture.otherBackend();
