@@ -2,11 +2,12 @@ package io.reactivelock.etcd;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
@@ -19,10 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
-import reactor.util.retry.Retry;
+import reactor.core.publisher.MonoSink;
 
 /**
  * The members of the cluster. Calls go to one member until it fails, and then to the next. Each call requires a leader,
@@ -62,27 +62,48 @@ final class EtcdMembers {
 
     /** Sends one request and emits its reply. */
     <Q, R> Mono<R> call(String what, MethodDescriptor<Q, R> method, Q request) {
-        return exchange(what, method, List.of(request)).map(answers -> answers.get(0));
+        return send(method, request).onErrorMap(e -> EtcdErrors.of(what, e));
     }
 
-    /** Sends requests and emits their replies. If a member cannot take them, tries each other member once. */
+    /** Works like {@link #call}, but passes on the errors of gRPC. */
+    <Q, R> Mono<R> send(MethodDescriptor<Q, R> method, Q request) {
+        return retried(Mono.create(sink -> {
+            Connection connection = new Connection();
+            ClientCall<Q, R> call = connection.newCall(method, timedOptions());
+            ClientCalls.asyncUnaryCall(call, request, new Reply<>(sink, connection.onError(sink::error)));
+            sink.onCancel(() -> call.cancel("cancelled", null));
+        }));
+    }
+
+    /** Sends requests on one stream and emits their replies. */
     <Q, R> Mono<List<R>> exchange(String what, MethodDescriptor<Q, R> method, List<Q> requests) {
-        return Mono.<List<R>>create(sink -> {
+        return retried(Mono.<List<R>>create(sink -> {
                     List<R> answers = new ArrayList<>(requests.size());
-                    CallOptions timed = options().withDeadlineAfter(replyTimeout.toNanos(), TimeUnit.NANOSECONDS);
                     ClientCallStreamObserver<Q> call = open(
-                            method, timed, new Observer<R>(answers::add, sink::error, () -> sink.success(answers)));
+                            method,
+                            timedOptions(),
+                            new Observer<R>(answers::add, sink::error, () -> sink.success(answers)));
                     sink.onCancel(() -> call.cancel("cancelled", null));
                     requests.forEach(call::onNext);
                     call.onCompleted();
-                })
-                .retryWhen(upTo(1, e -> credentials != null && EtcdErrors.isOldToken(e)))
-                .retryWhen(upTo(members.size() - 1, EtcdErrors::wasNotSent))
+                }))
                 .onErrorMap(e -> EtcdErrors.of(what, e));
     }
 
-    private static Retry upTo(long times, Predicate<Throwable> when) {
-        return Retry.max(times).filter(when).onRetryExhaustedThrow((spec, last) -> last.failure());
+    /** Repeats a call after a new login. If a member cannot take the call, tries each other member once. */
+    private <R> Mono<R> retried(Mono<R> call) {
+        return retried(call, credentials != null, members.size() - 1);
+    }
+
+    private <R> Mono<R> retried(Mono<R> call, boolean mayLogIn, int otherMembers) {
+        return call.onErrorResume(e -> {
+            if (mayLogIn && EtcdErrors.isOldToken(e)) {
+                return retried(call, false, otherMembers);
+            }
+            return otherMembers > 0 && EtcdErrors.wasNotSent(e)
+                    ? retried(call, credentials != null, otherMembers - 1)
+                    : Mono.error(e);
+        });
     }
 
     /** Opens a stream without a deadline. */
@@ -92,18 +113,15 @@ final class EtcdMembers {
 
     private <Q, R> ClientCallStreamObserver<Q> open(
             MethodDescriptor<Q, R> method, CallOptions options, StreamObserver<R> answers) {
-        int member = current.get();
-        int generation = generations.get(member);
-        Channel channel = ClientInterceptors.intercept(members.get(member), REQUIRE_LEADER);
-        Observer<R> observer = new Observer<>(
-                answers::onNext,
-                e -> {
-                    failed(member, generation, e);
-                    answers.onError(e);
-                },
-                answers::onCompleted);
+        Connection connection = new Connection();
+        Observer<R> observer =
+                new Observer<>(answers::onNext, connection.onError(answers::onError), answers::onCompleted);
         return (ClientCallStreamObserver<Q>)
-                ClientCalls.asyncBidiStreamingCall(channel.newCall(method, options), observer);
+                ClientCalls.asyncBidiStreamingCall(connection.newCall(method, options), observer);
+    }
+
+    private CallOptions timedOptions() {
+        return options().withDeadlineAfter(replyTimeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private CallOptions options() {
@@ -133,6 +151,57 @@ final class EtcdMembers {
         }
         if (EtcdErrors.wasNotSent(error) && members.get(member) instanceof ManagedChannel channel) {
             channel.resetConnectBackoff(); // gRPC's back-off grows to two minutes, and the lock client has its own.
+        }
+    }
+
+    /** The connection that is current when a call starts. */
+    private final class Connection {
+        private final int member = current.get();
+        private final int generation = generations.get(member);
+
+        <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+            return REQUIRE_LEADER.interceptCall(method, options, members.get(member));
+        }
+
+        Consumer<Throwable> onError(Consumer<Throwable> caller) {
+            return error -> {
+                failed(member, generation, error);
+                caller.accept(error);
+            };
+        }
+    }
+
+    /** Emits the reply without waiting for the status, which cannot undo a request that etcd has answered. */
+    private static final class Reply<R> implements StreamObserver<R> {
+        private final MonoSink<R> sink;
+        private final Consumer<Throwable> error;
+        private boolean answered;
+
+        Reply(MonoSink<R> sink, Consumer<Throwable> error) {
+            this.sink = sink;
+            this.error = error;
+        }
+
+        @Override
+        public void onNext(R answer) {
+            answered = true;
+            sink.success(answer);
+        }
+
+        @Override
+        public void onError(Throwable e) {
+            if (!answered) {
+                error.accept(e);
+            }
+        }
+
+        @Override
+        public void onCompleted() {
+            if (!answered) {
+                error.accept(Status.INTERNAL
+                        .withDescription("the call ended without a reply")
+                        .asRuntimeException());
+            }
         }
     }
 

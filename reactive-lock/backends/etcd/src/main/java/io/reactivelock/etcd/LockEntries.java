@@ -24,14 +24,21 @@ final class LockEntries {
     private final LeasePool leases;
     private final KeyWatches watches;
 
+    private final TxnBatcher attempts;
+
+    /** Separate from the attempts, because a full cluster rejects each request that contains one of those. (A7) */
+    private final TxnBatcher releases;
+
     /** Holders that have released successfully, so that a repeated release gets the same result. */
     private final RecentHolders released = new RecentHolders();
 
-    LockEntries(EtcdMembers members, EtcdKeys keys, LeasePool leases, KeyWatches watches) {
+    LockEntries(EtcdMembers members, EtcdKeys keys, LeasePool leases, KeyWatches watches, ClientClock clock) {
         this.members = members;
         this.keys = keys;
         this.leases = leases;
         this.watches = watches;
+        attempts = new TxnBatcher(members, clock);
+        releases = new TxnBatcher(members, clock);
     }
 
     Mono<LockState> read(String name) {
@@ -56,7 +63,19 @@ final class LockEntries {
      */
     Mono<LockState> enterFree(String name, Holder holder, Duration leaseTime) {
         Compare free = TxnParts.areAbsent(keys.entries(name), keys.raised(name));
-        return write(name, holder, leaseTime, 0, free);
+        return leases.take(name, leaseTime).flatMap(lease -> {
+            // Reading the entries would walk through each deleted entry that etcd has not compacted yet.
+            TxnRequest request = put(name, holder, lease, 0)
+                    .addCompare(free)
+                    .addSuccess(TxnParts.get(keys.raised(name), keys.end(name)))
+                    .addFailure(readAll(name))
+                    .build();
+            return attempts.send(name, request).map(answer -> {
+                settle(lease, holder, answer);
+                LockState read = LockState.of(name, answer);
+                return answer.getSucceeded() ? read.heldBy(holder, lease) : read;
+            });
+        });
     }
 
     /**
@@ -86,25 +105,34 @@ final class LockEntries {
 
     private Mono<LockState> write(String name, Holder holder, Duration leaseTime, long raised, Compare... conditions) {
         return leases.take(name, leaseTime).flatMap(lease -> {
-            TxnRequest.Builder request = TxnRequest.newBuilder()
-                    .addAllCompare(List.of(conditions))
-                    .addSuccess(
-                            TxnParts.put(keys.entry(name, holder), LockEntry.value(lease.seconds, raised), lease.id))
-                    .addSuccess(TxnParts.put(keys.user(lease.id), LockEntry.text(holder), lease.id));
-            if (raised > 0) {
-                request.addSuccess(TxnParts.put(keys.raised(name), LockEntry.text(raised), 0));
-            }
-            RequestOp all = TxnParts.get(keys.entries(name), keys.end(name));
+            RequestOp all = readAll(name);
+            TxnRequest.Builder request = put(name, holder, lease, raised).addAllCompare(List.of(conditions));
             return send(name, request.addSuccess(all).addFailure(all)).map(answer -> {
-                if (answer.getSucceeded()) {
-                    released.remove(holder);
-                    leases.use(lease, holder, answer.getHeader().getRevision());
-                } else {
-                    leases.free(lease);
-                }
+                settle(lease, holder, answer);
                 return LockState.of(name, answer);
             });
         });
+    }
+
+    private TxnRequest.Builder put(String name, Holder holder, EtcdLease lease, long raised) {
+        TxnRequest.Builder request = TxnRequest.newBuilder()
+                .addSuccess(TxnParts.put(keys.entry(name, holder), LockEntry.value(lease.seconds, raised), lease.id))
+                .addSuccess(TxnParts.put(keys.user(lease.id), LockEntry.text(holder), lease.id));
+        return raised > 0 ? request.addSuccess(TxnParts.put(keys.raised(name), LockEntry.text(raised), 0)) : request;
+    }
+
+    private RequestOp readAll(String name) {
+        return TxnParts.get(keys.entries(name), keys.end(name));
+    }
+
+    /** Assigns the etcd lease to the holder if its entry was written, and frees the lease otherwise. */
+    private void settle(EtcdLease lease, Holder holder, TxnResponse answer) {
+        if (answer.getSucceeded()) {
+            released.remove(holder);
+            leases.use(lease, holder, answer.getHeader().getRevision());
+        } else {
+            leases.free(lease);
+        }
     }
 
     /**
@@ -122,7 +150,7 @@ final class LockEntries {
             if (lease != null) {
                 request.addFailure(TxnParts.get(keys.user(lease.id)));
             }
-            return send(name, request).map(answer -> {
+            return releases.send(name, request.build()).map(answer -> {
                 leases.free(holder);
                 if (answer.getSucceeded() || isUser(answer, holder)) {
                     released.add(holder);

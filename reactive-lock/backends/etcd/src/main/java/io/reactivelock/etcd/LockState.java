@@ -62,6 +62,12 @@ record LockState(String name, long revision, List<LockEntry> entries, long raise
         return placeOf(holder) == 0;
     }
 
+    /** Returns the state of a free lock after the holder has entered it in this revision. */
+    LockState heldBy(Holder holder, EtcdLease lease) {
+        LockEntry only = new LockEntry(holder, revision, revision, lease.id, lease.seconds, 0);
+        return new LockState(name, revision, List.of(only), raised, raisedAt, true);
+    }
+
     /** Returns the state after the holder has left. */
     LockState withoutFirst() {
         return new LockState(name, revision, entries.subList(1, entries.size()), raised, raisedAt, false);
