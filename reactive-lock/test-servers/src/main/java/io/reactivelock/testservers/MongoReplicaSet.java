@@ -98,6 +98,18 @@ public final class MongoReplicaSet implements AutoCloseable {
             }
         }
 
+        /** Returns whether this member can make a write that the given number of members acknowledge. */
+        boolean replicatesTo(int members) {
+            Document write = new Document("appendOplogNote", 1)
+                    .append("data", new Document("probe", 1))
+                    .append("writeConcern", new Document("w", members).append("wtimeout", 1_000));
+            try {
+                return !ask(write, PATIENCE).containsKey("writeConcernError");
+            } catch (MongoException notPrimary) {
+                return false;
+            }
+        }
+
         void await(String what, BooleanSupplier condition) {
             try {
                 process.await(() -> {
@@ -170,14 +182,18 @@ public final class MongoReplicaSet implements AutoCloseable {
                 .findFirst();
     }
 
-    /** {@return the index of the primary} Waits until all other members are running as secondaries. */
+    /**
+     * {@return the index of the primary} Waits until all other members are secondaries and have its latest write. Call
+     * this between two faults: a former primary reports the role of a secondary before it rolls back, and cannot be
+     * elected if its source stops during the rollback.
+     */
     public int awaitPrimary() {
         AtomicInteger found = new AtomicInteger();
         members.get(0).await("stable", () -> {
             boolean followed =
                     members.stream().filter(member -> member.is("secondary")).count() == members.size() - 1;
             found.set(followed ? primary().orElse(-1) : -1);
-            return found.get() >= 0;
+            return found.get() >= 0 && members.get(found.get()).replicatesTo(members.size());
         });
         return found.get();
     }
@@ -234,17 +250,6 @@ public final class MongoReplicaSet implements AutoCloseable {
      */
     public void restart(int member) {
         members.get(member).process().restart();
-    }
-
-    /**
-     * Waits until a restarted or resumed member is a secondary or the primary. If another member stops earlier, the set
-     * may be unable to elect a primary.
-     *
-     * @param member the member's index
-     */
-    public void awaitRecovery(int member) {
-        Member recovering = members.get(member);
-        recovering.await("complete", () -> recovering.is("secondary") || recovering.is("isWritablePrimary"));
     }
 
     /**

@@ -169,6 +169,6 @@ class MongoFailoverTest implements MovedEndpointContract {
             servers.resume(member);
         }
         LockStorm.pause(Duration.ofSeconds(2), random);
-        servers.awaitRecovery(member);
+        servers.awaitPrimary();
     }
 }
