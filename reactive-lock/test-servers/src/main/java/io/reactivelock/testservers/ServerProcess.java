@@ -16,6 +16,8 @@ import java.util.concurrent.TimeUnit;
  * the latest when this JVM exits. Thread-safe.
  */
 final class ServerProcess implements AutoCloseable {
+    private static final int SHOWN_LOG_CHARACTERS = 8_000;
+
     private final int port;
     private final Path directory;
     private final List<String> command;
@@ -77,8 +79,9 @@ final class ServerProcess implements AutoCloseable {
             }
         }
         String log = Files.readString(directory.resolve("log"));
+        String end = log.substring(Math.max(0, log.length() - SHOWN_LOG_CHARACTERS));
         close();
-        throw new IOException("the server exited or did not become ready; its log: " + log, last);
+        throw new IOException("the server exited or did not become ready; the end of its log: " + end, last);
     }
 
     private boolean waitFor(long millis) {
