@@ -123,13 +123,13 @@
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-    <!-- tags of tests that are left out: -Dquick names some -->
-    <excludedGroups>none</excludedGroups>
+    <!-- tags of tests that are left out; -Dquick adds one, and -Dnightly or -Dtest leave none -->
+    <excludedGroups>nightly</excludedGroups>
     <!-- one JVM flag set for all tests; a module adds its own in surefire.module.args -->
     <surefire.module.args/>
     <!-- test JVMs are over before the second compiler has paid for itself; a run for hours takes it by -Dsurefire.jit.args= -->
     <surefire.jit.args>-XX:TieredStopAtLevel=1</surefire.jit.args>
-    <!-- test JVMs of a module. Most of a test's time is waiting, which other modules use; two where many of them wait for the end -->
+    <!-- test JVMs of a module. Most of a test's time is waiting, which other modules use; more where other modules wait for the end -->
     <surefire.forks>1</surefire.forks>
     <!-- and of Error Prone -->
     <error-prone.module.args/>
@@ -873,13 +873,11 @@
               </compilerArgs>
             </configuration>
           </execution>
-          <!-- of a test, whether it can fail; the other checks would take a minute of processor time in each build -->
           <execution>
             <id>default-testCompile</id>
             <configuration>
               <compilerArgs combine.children="append">
                 <arg>-Xdoclint:-missing</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableAllChecks -Xep:AssertionFailureIgnored:ERROR -Xep:AssertThrowsMultipleStatements:ERROR -Xep:CheckReturnValue:ERROR -Xep:DeadException:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:IdentityBinaryExpression:ERROR -Xep:MissingFail:ERROR -Xep:ReturnValueIgnored:ERROR -Xep:SelfAssertion:ERROR -Xep:TryFailThrowable:ERROR ${error-prone.module.args}</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -989,6 +987,37 @@
       </modules>
     </profile>
 
+    <!-- -Dnightly: every test, and the checks of Error Prone that find a test that cannot fail -->
+    <profile>
+      <id>nightly</id>
+      <activation>
+        <property>
+          <name>nightly</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>none</excludedGroups>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne -XepDisableAllChecks -Xep:AssertionFailureIgnored:ERROR -Xep:AssertThrowsMultipleStatements:ERROR -Xep:CheckReturnValue:ERROR -Xep:DeadException:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:IdentityBinaryExpression:ERROR -Xep:MissingFail:ERROR -Xep:ReturnValueIgnored:ERROR -Xep:SelfAssertion:ERROR -Xep:TryFailThrowable:ERROR ${error-prone.module.args}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <!-- -Dquick, for one change and one test: javac and JUnit, and nothing that only the whole build has to say -->
     <profile>
       <id>quick</id>
@@ -1001,7 +1030,7 @@
         <spotless.check.skip>true</spotless.check.skip>
         <enforcer.skip>true</enforcer.skip>
         <flatten.skip>true</flatten.skip>
-        <excludedGroups>long</excludedGroups>
+        <excludedGroups>long,nightly</excludedGroups>
       </properties>
       <build>
         <!-- apart, so that the whole build takes nothing for compiled that Error Prone has not seen -->
@@ -1033,6 +1062,19 @@
       </build>
     </profile>
 
+    <!-- -Dtest runs the tests that it names, whatever their tags. Must follow the profile "quick" to override it. -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>none</excludedGroups>
+      </properties>
+    </profile>
+
     <!-- Mutation testing, for benchmarks/mutations/pit. A module's profile adds the plugin and the minimum score. -->
     <profile>
       <id>pit</id>
@@ -1052,7 +1094,7 @@
               </dependencies>
               <configuration>
                 <!-- A surviving mutant runs every test that covers it, so only fast tests take part. -->
-                <excludedGroups>long,real-time,blocking-calls</excludedGroups>
+                <excludedGroups>long,nightly,real-time,blocking-calls</excludedGroups>
                 <parseSurefireConfig>false</parseSurefireConfig>
                 <parseSurefireArgLine>false</parseSurefireArgLine>
                 <jvmArgs>-Xmx512m,-XX:+UseSerialGC,-XX:TieredStopAtLevel=1,-Dreactivelock.cancels=30</jvmArgs>

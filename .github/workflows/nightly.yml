@@ -21,6 +21,10 @@ jobs:
       fail-fast: false
       matrix:
         include:
+          - name: whole build with all tests
+            minutes: 90
+            run: ./mvnw --batch-mode --fail-at-end verify -Dnightly
+            keep: '**/target/surefire-reports/'
           - name: seeded bugs
             minutes: 60
             run: set -o pipefail; benchmarks/mutations/run | tee seeded-bugs.log

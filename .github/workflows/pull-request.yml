@@ -56,7 +56,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # the first compiles the tests, the second does not even do that
+        # the first compiles and lints the tests, the second does not even do that
         skip: [skipTests, maven.test.skip]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -68,7 +68,7 @@ jobs:
           distribution: temurin
           java-version: '17'
           cache: maven
-      - run: ./mvnw --batch-mode -D${{ matrix.skip }}=true install
+      - run: ./mvnw --batch-mode -D${{ matrix.skip }}=true -Dnightly install
 
   consumers:
     name: projects of users on ${{ matrix.os }}

@@ -39,4 +39,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>larger-bounds</id>
+      <activation>
+        <property>
+          <name>model.long</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>none</excludedGroups>
+      </properties>
+    </profile>
+  </profiles>
 </project>

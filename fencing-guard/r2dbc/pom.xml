@@ -13,7 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.fencing.r2dbc</module.name>
-    <surefire.forks>2</surefire.forks>
+    <surefire.forks>3</surefire.forks>
   </properties>
 
   <dependencies>

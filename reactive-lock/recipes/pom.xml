@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.recipes</module.name>
+    <surefire.forks>2</surefire.forks>
   </properties>
 
   <dependencies>

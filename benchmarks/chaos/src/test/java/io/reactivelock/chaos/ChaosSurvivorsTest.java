@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 @DisplayName("A run that is killed")
-@Tag("long")
+@Tag("nightly")
 class ChaosSurvivorsTest {
     private static final int PROCESSES = 2;
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("A short run with real faults")
-@Tag("long")
+@Tag("nightly")
 class ShortRunTest {
     private static final ChaosPlan PLAN =
             new ChaosPlan(Duration.ofSeconds(20), 1, 3, List.of(ChaosTopology.STANDALONE), 0, 3);

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>A line {@code // include README.md:7} stands for the example that begins there in the release. Only the addresses
  * of its servers are replaced. A line {@code // prints TEXT} names output that must appear.
  */
-@Tag("long")
+@Tag("nightly")
 class ReleasedProgramsTest {
     private static final Path PROGRAMS = Path.of("src/test/programs");
     private static final Pattern INCLUDE = Pattern.compile(" *// include (\\S+):(\\d+)");

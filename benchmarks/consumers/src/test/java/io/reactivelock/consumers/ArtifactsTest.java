@@ -93,6 +93,7 @@ class ArtifactsTest {
     }
 
     @TestFactory
+    @Tag("nightly")
     @DisplayName("runs:")
     Stream<DynamicTest> runs() throws IOException {
         return programs().stream()

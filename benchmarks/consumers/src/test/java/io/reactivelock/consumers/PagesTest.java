@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** Copies the dependencies and the first program of a page into a project of its own. The README has {@link ReadmeTest}. */
-@Tag("long")
+@Tag("nightly")
 @DisplayName("The project that a page shows")
 class PagesTest {
     private static final String VERTX = "page-vertx";

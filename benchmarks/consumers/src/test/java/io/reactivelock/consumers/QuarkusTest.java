@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the tests of the application that docs/quarkus.md shows. Quarkus starts it, and they buy over HTTP. */
-@Tag("long")
+@Tag("nightly")
 @DisplayName("The application of the page on Quarkus")
 class QuarkusTest {
     private static final Path APPLICATION = Path.of("..", "quarkus");

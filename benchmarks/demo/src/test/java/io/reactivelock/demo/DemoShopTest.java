@@ -57,6 +57,7 @@ class DemoShopTest {
     }
 
     @Test
+    @Tag("nightly")
     @DisplayName("E1: with PostgreSQL alone, lock and guard let nothing stale through either")
     void withPostgresAlone() {
         Console console = Console.run(
@@ -73,6 +74,7 @@ class DemoShopTest {
     }
 
     @Test
+    @Tag("nightly")
     @DisplayName("E1: no failover grants a lock of etcd twice, and still a holder that was stopped writes late")
     void withEtcd() {
         assumeEtcd();
@@ -92,6 +94,7 @@ class DemoShopTest {
     }
 
     @Test
+    @Tag("nightly")
     @DisplayName("servers of the user's own are left as they were found")
     void namedServersAreLeftClean() throws SQLException {
         RedisServer redis = RedisServer.shared();

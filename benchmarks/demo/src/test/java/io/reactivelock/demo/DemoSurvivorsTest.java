@@ -20,7 +20,7 @@ import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
 @DisplayName("Whatever ends the demo, no process of it stays")
-@Tag("long")
+@Tag("nightly")
 class DemoSurvivorsTest {
     private static final Pattern PORT = Pattern.compile("127\\.0\\.0\\.1:(\\d+)");
 

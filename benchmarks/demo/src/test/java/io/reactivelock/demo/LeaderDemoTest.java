@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("./demo --leader")
-@Tag("long")
+@Tag("nightly")
 class LeaderDemoTest {
     @Test
     @DisplayName("I2: after the leader was killed another one leads, under a token of its own")

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
 
 @DisplayName("./demo --locks")
-@Tag("long")
+@Tag("nightly")
 class LockStoreTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LEASE = Duration.ofSeconds(20);

@@ -17,7 +17,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** G1: the whole way from acquire to write, over both drivers and a pool, from the first call on. */
-@Tag("long")
+@Tag("nightly")
 class ShopBlockingTest implements BlockingCanary {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int STOCK = 50;

@@ -41,6 +41,7 @@ class FencedLockTest {
 
     /** A model that does nothing keeps every rule. */
     @Test
+    @Tag("nightly")
     void everyStepIsTaken() throws Exception {
         Tlc.Report report = check(AS_BUILT, new Bounds(2, 2, 1), List.of(ModelRule.values()), "-coverage", "1");
 
@@ -49,6 +50,7 @@ class FencedLockTest {
     }
 
     @ParameterizedTest(name = "{0} breaks {1}")
+    @Tag("nightly")
     @MethodSource("mistakes")
     void aMistakeBreaksItsRule(Mistake mistake, ModelRule rule) throws Exception {
         Tlc.Report report = check(mistake.name(), mistake.bounds(), List.of(rule));

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks WatchedRecord.tla: as built no rule is broken, and with each mistake the one that is there to prevent it. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
-@Tag("long")
+@Tag("nightly")
 class WatchedRecordTest {
     private static final String ALL =
             "INVARIANTS OneHolder BelieverIsRecorded ReleasedStaysReleased OneHolderOfToken\n";

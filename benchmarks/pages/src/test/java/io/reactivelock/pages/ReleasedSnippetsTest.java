@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tries the examples of the released pages and Javadoc, unchanged, on today's library. */
-@Tag("long")
+@Tag("nightly")
 class ReleasedSnippetsTest {
     private static final List<Snippet> RELEASED = new ArrayList<>();
 

@@ -60,6 +60,7 @@ class SnippetsTest {
     }
 
     @Test
+    @Tag("nightly")
     @DisplayName("in Kotlin compiles")
     void compilesInKotlin(@TempDir Path folder) throws IOException {
         assertThat(KotlinSnippets.problems(withWrong("kotlin", "val a: Int = \"\""), folder))

@@ -21,7 +21,7 @@ import org.openjdk.jcstress.Options;
  * Runs the races of this module: two threads each, some hundred thousand times, in JVMs of their own. All in one test, for jcstress
  * never forgets a configuration: a second run in this JVM would do everything twice.
  */
-@Tag("long")
+@Tag("nightly")
 class RacesTest {
     private static final int RACES = 14;
 

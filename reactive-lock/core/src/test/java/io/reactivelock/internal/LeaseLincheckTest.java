@@ -27,7 +27,7 @@ import reactor.core.publisher.Mono;
  * Expiry, renewal, loss and release of one lease race with each other on several threads; each result must be one that some order of
  * the same calls on one thread gives. // B2, B4, B5, C6, G5
  */
-@Tag("long")
+@Tag("nightly")
 class LeaseLincheckTest {
     private static final LockRequest REQUEST = LockRequest.of("a").leaseTime(Duration.ofSeconds(10));
 

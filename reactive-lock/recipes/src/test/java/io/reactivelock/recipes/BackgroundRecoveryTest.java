@@ -37,7 +37,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** What administrators, migrations and failovers do to a running application, and repair after it has lost its leases. */
-@Tag("long")
+@Tag("nightly")
 @DisplayName("G9: an election and a schedule go on after")
 class BackgroundRecoveryTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -12,11 +12,13 @@ import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
+@Tag("nightly")
 class RecipesBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: no recipe blocks")

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("long")
+@Tag("nightly")
 class RedisClusterTest {
     private static final String KEY = "a";
     private static final int SLOT = SlotHash.getSlot(KEY);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("long")
+@Tag("nightly")
 class RedisSentinelTest {
     @Test
     @DisplayName("a failover that is asked for makes a replica the master, with what was replicated")

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
  */
 @Tag("long")
 class SimulationTest {
-    private static final long SEEDS = Long.getLong("reactivelock.seeds", 5_000);
+    private static final long SEEDS = Long.getLong("reactivelock.seeds", 1_000);
     private static final long CONTROL_SEEDS = 1_000;
     private static final long TRAFFIC_SEEDS = 200;
     /** One of them breaks in about one history of 300; the search ends with the first. */

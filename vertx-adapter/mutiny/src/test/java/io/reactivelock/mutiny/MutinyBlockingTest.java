@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import reactor.blockhound.BlockingOperationError;
 import reactor.core.scheduler.Schedulers;
 
-@Tag("long")
+@Tag("nightly")
 class MutinyBlockingTest implements BlockingCanary {
     private static <T> Uni<T> onThreadThatMustNotBlock(Uni<T> uni) {
         return uni.runSubscriptionOn(Schedulers.parallel()::schedule);

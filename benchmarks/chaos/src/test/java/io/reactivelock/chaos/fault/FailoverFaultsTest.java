@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-@Tag("long")
+@Tag("nightly")
 class FailoverFaultsTest {
     @ParameterizedTest
     @EnumSource(names = {"SENTINEL", "CLUSTER"})

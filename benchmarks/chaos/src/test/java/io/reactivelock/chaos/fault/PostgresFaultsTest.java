@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
-@Tag("long")
+@Tag("nightly")
 class PostgresFaultsTest {
     private static final Longest LONGEST = new Longest(true);
 

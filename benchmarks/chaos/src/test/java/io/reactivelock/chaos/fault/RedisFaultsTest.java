@@ -18,7 +18,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-@Tag("long")
+@Tag("nightly")
 class RedisFaultsTest {
     private static final Longest LONGEST = new Longest(true);
     private static final Duration HALF_A_SECOND = Duration.ofMillis(500);

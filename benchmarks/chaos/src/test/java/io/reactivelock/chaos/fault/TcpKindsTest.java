@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-@Tag("long")
+@Tag("nightly")
 class TcpKindsTest {
     private static final Longest LONGEST = new Longest(true);
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Waits for the shortest lease of all, 15 seconds. */
-@Tag("long")
+@Tag("nightly")
 class BlobKilledClientTest implements KilledClientContract {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);

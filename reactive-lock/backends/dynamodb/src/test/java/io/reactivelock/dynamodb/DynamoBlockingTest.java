@@ -15,6 +15,7 @@ import io.reactivelock.testservers.OptionalServerExtension;
 import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
@@ -22,6 +23,7 @@ import reactor.core.scheduler.Schedulers;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** G1: from the first call on, no thread that must not block is blocked. */
+@Tag("nightly")
 class DynamoBlockingTest implements BlockingCanary {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);

@@ -39,6 +39,7 @@ import reactor.core.publisher.Mono;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** What the network does to calls, seen by a client behind a proxy. */
+@Tag("nightly")
 class DynamoFaultTest implements KilledClientContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);

@@ -25,7 +25,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** A client without time limits. The emulator does not replicate, so it plays both servers. */
-@Tag("long")
+@Tag("nightly")
 class DynamoMovedEndpointTest implements MovedEndpointContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);

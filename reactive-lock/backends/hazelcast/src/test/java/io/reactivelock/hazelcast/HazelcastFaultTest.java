@@ -36,6 +36,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** What the network does to calls, seen by a client behind a proxy. */
+@Tag("nightly")
 class HazelcastFaultTest implements KilledClientContract {
     private static HazelcastCluster cluster;
     private static HazelcastLockBackend direct;

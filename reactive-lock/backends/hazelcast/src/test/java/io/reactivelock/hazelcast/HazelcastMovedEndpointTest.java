@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 
 /** The address moves between two members. Every member forwards writes, so none rejects them. */
-@Tag("long")
+@Tag("nightly")
 class HazelcastMovedEndpointTest implements MovedEndpointContract {
     private final HazelcastCluster cluster = HazelcastCluster.shared();
 

@@ -12,11 +12,13 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** G1: from the first call on, no thread that must not block is blocked. */
+@Tag("nightly")
 class MongoBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: nothing blocks")

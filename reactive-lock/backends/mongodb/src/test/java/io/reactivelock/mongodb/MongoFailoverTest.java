@@ -35,7 +35,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** Three members, of which some are killed, or stopped for longer than the others wait for them. */
-@Tag("long")
+@Tag("nightly")
 class MongoFailoverTest implements MovedEndpointContract {
     private static final int MEMBERS = 3;
 

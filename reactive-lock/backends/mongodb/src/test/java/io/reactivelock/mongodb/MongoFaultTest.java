@@ -40,6 +40,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** What the network does to calls, seen by a backend behind a proxy; the fixture's own connections are direct. */
+@Tag("nightly")
 class MongoFaultTest implements KilledClientContract {
     /** After each cut the driver waits half a second before it tries that server again: so not at every byte, but in each message. */
     private static final int STEP = 251;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import reactor.core.publisher.Mono;
 
 /** Redis servers that die, lose all they stored, or stand still, one at a time, in a {@link LockStorm}. */
-@Tag("long")
+@Tag("nightly")
 class QuorumStormTest {
     private static final int SERVERS = 3;
     private static final Duration LEASE = Duration.ofSeconds(2);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("long")
+@Tag("nightly")
 @Timeout(value = 15, unit = TimeUnit.MINUTES) // three JVMs, on a busy machine
 @DisplayName("./demo --web")
 class WebDemoTest {
