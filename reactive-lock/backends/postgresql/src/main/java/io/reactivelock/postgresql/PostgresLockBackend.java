@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -72,6 +73,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     private final String channel;
     private final PostgresConnections connections;
     private final PostgresSignals signals;
+    private final FreedNames freed = new FreedNames();
 
     private PostgresLockBackend(
             ConnectionFactory pool, ConnectionFactory direct, Duration claimTime, Duration replyTimeout) {
@@ -176,20 +178,30 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
      */
     public Mono<Long> clean(Duration unused) {
         Duration age = require("unused", unused, Duration.ofMinutes(1), Duration.ofDays(36_500));
-        return call(LockCalls.clean(age, CLEANED_PER_CALL)).map(rows -> rows.get(0));
+        return onlyRow(LockCalls.clean(age, CLEANED_PER_CALL));
     }
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return Mono.deferContextual(context -> call(LockCalls.tryAcquire(command, fence(context))))
-                .map(rows -> rows.get(0));
+        return attempt(command, fence -> LockCalls.acquire(command, Duration.ZERO, "", Duration.ZERO, fence));
     }
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
-        return Mono.deferContextual(context ->
-                        call(LockCalls.acquire(command, heardIn(checkInterval), channel, claimTime, fence(context))))
-                .map(rows -> rows.get(0));
+        return attempt(command, fence -> LockCalls.acquire(command, heardIn(checkInterval), channel, claimTime, fence));
+    }
+
+    /** Sends the general statement, unless the lock is probably free and the cheapest statement takes it. */
+    private Mono<AttemptResult> attempt(
+            AcquireCommand command, Function<@Nullable Object, SqlCall<AttemptResult>> general) {
+        return Mono.deferContextual(context -> {
+            Object fence = fence(context);
+            if (freed.remove(command.name()) && LockCalls.isUsual(command)) {
+                return call(LockCalls.retake(command, fence))
+                        .flatMap(rows -> rows.isEmpty() ? onlyRow(general.apply(fence)) : Mono.just(rows.get(0)));
+            }
+            return onlyRow(general.apply(fence));
+        });
     }
 
     /**
@@ -229,12 +241,24 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return call(LockCalls.release(name, holder)).map(rows -> rows.get(0));
+        return call(LockCalls.free(name, holder)).flatMap(rows -> {
+            if (rows.isEmpty()) {
+                return onlyRow(LockCalls.release(name, holder));
+            }
+            if (rows.get(0)) {
+                freed.add(name);
+            }
+            return Mono.just(true);
+        });
     }
 
     @Override
     public Mono<Void> leave(String name, Holder holder) {
         return call(LockCalls.leave(name, holder)).then();
+    }
+
+    private <T> Mono<T> onlyRow(SqlCall<T> call) {
+        return call(call).map(rows -> rows.get(0));
     }
 
     private <T> Mono<List<T>> call(SqlCall<T> call) {

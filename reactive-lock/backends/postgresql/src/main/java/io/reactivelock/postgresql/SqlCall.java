@@ -9,7 +9,6 @@ import io.r2dbc.spi.Statement;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
-import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -59,23 +58,22 @@ record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? s
     }
 
     private Flux<T> answer(Statement statement) {
-        return Flux.from(statement.execute()).concatMap(result -> result.flatMap(this::read));
+        return Flux.from(statement.execute())
+                .concatMap(result -> result.filter(this::isRow).map(reader));
     }
 
-    private Publisher<T> read(Result.Segment segment) {
-        if (segment instanceof Result.RowSegment row) {
-            return Mono.just(reader.apply(row.row()));
-        }
+    /** Throws for a message that fails the call. {@code Result.flatMap} would subscribe once for each segment. */
+    private boolean isRow(Result.Segment segment) {
         if (segment instanceof Result.Message message) {
             String state = String.valueOf(message.sqlState());
             if (!NOTICES.contains(state.substring(0, 2))) {
-                return Mono.error(message.exception());
+                throw message.exception();
             }
             if (state.equals(WARNING) && isAboutStandby(message)) {
-                return Mono.error(PostgresErrors.unconfirmed(what, message.message()));
+                throw PostgresErrors.unconfirmed(what, message.message());
             }
         }
-        return Mono.empty();
+        return segment instanceof Result.RowSegment;
     }
 
     /**

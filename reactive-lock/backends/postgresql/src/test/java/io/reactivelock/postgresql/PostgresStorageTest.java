@@ -62,7 +62,7 @@ class PostgresStorageTest {
     /** The client's own statements, each in a transaction of its own. */
     private static String cycle(String name) {
         return "EXECUTE $sql$" + LockCalls.TAKE_UNFENCED + "$sql$ USING " + name
-                + ", me, 30000::bigint, 0::bigint, '', 0::bigint; COMMIT;" + "EXECUTE $sql$" + LockCalls.RELEASE
+                + ", me, 30000::bigint, 0::bigint, '', 0::bigint; COMMIT;" + "EXECUTE $sql$" + LockCalls.FREE
                 + "$sql$ USING " + name + ", me; COMMIT;";
     }
 

@@ -1,0 +1,203 @@
+package io.reactivelock.postgresql;
+
+import static io.reactivelock.postgresql.PostgresFixture.CHECK;
+import static io.reactivelock.postgresql.PostgresFixture.LEASE;
+import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
+import static io.reactivelock.postgresql.PostgresFixture.command;
+import static io.reactivelock.postgresql.PostgresFixture.get;
+import static io.reactivelock.postgresql.PostgresFixture.holder;
+import static io.reactivelock.postgresql.PostgresFixture.token;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.Holder;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.AttemptResult.Busy;
+import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.AttemptResult.Queued;
+import io.reactivelock.testservers.PostgresExtension;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The statements of a call. Each test starts after the client has taken and released the lock "a". */
+class PostgresStatementsTest {
+    @RegisterExtension
+    static final PostgresExtension POSTGRES = new PostgresExtension();
+
+    private final PostgresFixture fixture = new PostgresFixture(POSTGRES.server());
+    private final AtomicInteger statements = new AtomicInteger();
+    private final ConnectionFactory counted = new Opaque(fixture.pool, method -> {
+        if (method.getName().equals("createStatement")) {
+            statements.incrementAndGet();
+        }
+    });
+    private final PostgresLockBackend backend =
+            PostgresLockBackend.create(counted).replyTimeout(PATIENCE);
+    private final Holder first = holder();
+    private final Holder second = holder();
+
+    @BeforeEach
+    void takeAndRelease() {
+        assertThat(inStatements(1, attempt(first))).isInstanceOf(Granted.class);
+        assertThat(inStatements(1, backend.release("a", first))).isTrue();
+    }
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    @DisplayName("a later cycle takes two plain updates, and its token is above all reserved tokens")
+    void laterCycle() {
+        fixture.execute("UPDATE reactive_lock SET token = 9000000000000000000, tokens = 5;"
+                + " DROP FUNCTION reactive_lock_acquire");
+
+        assertThat(inStatements(1, attempt(second))).isEqualTo(new Granted(9000000000000000005L, 1, false, LEASE));
+        assertThat(fixture.query("SELECT tokens FROM reactive_lock")).isEqualTo("1");
+        assertThat(inStatements(1, backend.release("a", second))).isTrue();
+    }
+
+    @Test
+    @DisplayName("D5: a later token is at least the server's time")
+    void tokenFromTheClock() {
+        long before = Long.parseLong(fixture.query("SELECT token FROM reactive_lock"));
+        fixture.execute("UPDATE reactive_lock SET token = 1");
+
+        assertThat(token(inStatements(1, attempt(second)))).isGreaterThan(before);
+    }
+
+    @Test
+    @DisplayName("a lock that another client has taken costs one more statement, once")
+    void takenMeanwhile() {
+        fixture.tryAcquire("a", holder());
+
+        assertThat(inStatements(2, attempt(second))).isInstanceOf(Busy.class);
+        assertThat(inStatements(1, attempt(second))).isInstanceOf(Busy.class);
+    }
+
+    @Test
+    @DisplayName("a lock whose row was deleted is granted")
+    void deletedMeanwhile() {
+        fixture.execute("DELETE FROM reactive_lock");
+
+        assertThat(inStatements(2, attempt(second))).isInstanceOf(Granted.class);
+    }
+
+    @Test
+    @DisplayName("an expired lock goes to its waiter, not to the client that released it earlier")
+    void waiterIsAhead() {
+        fixture.tryAcquire("a", holder());
+        Holder waiter = holder();
+        fixture.enqueue("a", waiter);
+        fixture.execute("UPDATE reactive_lock SET held_until = now() - interval '1 s';"
+                + " UPDATE reactive_lock_waiter SET alive_until = now() + interval '1 hour'");
+
+        assertThat(inStatements(2, backend.enqueue(command("a", second), CHECK)))
+                .isInstanceOf(Queued.class);
+        assertHolder(waiter);
+    }
+
+    @Test
+    @DisplayName("a request with tokenAbove takes the general statement")
+    void tokenAbove() {
+        AcquireCommand above = new AcquireCommand("a", second, LEASE, 9000000000000000000L, 1);
+
+        assertThat(token(inStatements(1, backend.tryAcquire(above)))).isGreaterThan(above.tokenAbove());
+    }
+
+    @Test
+    @DisplayName("C2: an earlier release does not answer for a new lease of the same holder")
+    void sameHolderAgain() {
+        assertThat(get(attempt(first))).isInstanceOf(Granted.class);
+        fixture.execute("UPDATE reactive_lock SET held_until = now() - interval '1 s'");
+        fixture.tryAcquire("a", second);
+
+        assertThat(inStatements(2, backend.release("a", first))).isFalse();
+        assertHolder(second);
+    }
+
+    @Test
+    @DisplayName("a release hands off in one statement, and the next attempt expects a held lock")
+    void handOff() {
+        get(attempt(second));
+        Holder waiter = holder();
+        get(fixture.backend.enqueue(command("a", waiter), PATIENCE));
+        fixture.execute("UPDATE reactive_lock_waiter SET claim = 3600000");
+
+        assertThat(inStatements(1, backend.release("a", second))).isTrue();
+        assertHolder(waiter);
+        assertThat(inStatements(1, attempt(holder()))).isInstanceOf(Busy.class);
+        assertThat(inStatements(2, backend.release("a", second))).isTrue();
+    }
+
+    @Test
+    @DisplayName("a release that waits for the row hands off to the waiter that was joining the queue")
+    void waiterJoinsDuringRelease() {
+        get(attempt(second));
+        Holder waiter = holder();
+        Connection joining = get(Mono.from(fixture.factory().create()));
+        Mono.from(joining.beginTransaction())
+                .thenMany(Flux.defer(() -> LockCalls.acquire(command("a", waiter), PATIENCE, "c", LEASE, null)
+                        .on(joining)))
+                .blockLast(PATIENCE);
+
+        CompletableFuture<Boolean> released = backend.release("a", second).toFuture();
+        PostgresFixture.await(
+                "the release waits",
+                () -> fixture.query("SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
+                                + " AND application_name = '" + fixture.schema + "'")
+                        .equals("1"));
+        Mono.from(joining.commitTransaction()).then(Mono.from(joining.close())).block(PATIENCE);
+
+        assertThat(get(Mono.fromFuture(released))).isTrue();
+        assertHolder(waiter);
+    }
+
+    @Test
+    @DisplayName("E2: a later grant advances the fence in its own statement, and reports a fence that it skipped")
+    void fence() {
+        fixture.execute("CREATE TABLE fencing_guard (resource text, token bigint, holder text);"
+                + " CREATE FUNCTION fencing_guard_try_advance(text, bigint, text) RETURNS boolean LANGUAGE sql AS $$"
+                + " INSERT INTO " + fixture.schema + ".fencing_guard SELECT $1, $2, $3"
+                + " WHERE NOT EXISTS (SELECT FROM " + fixture.schema + ".fencing_guard) RETURNING true;"
+                + " SELECT EXISTS (SELECT FROM " + fixture.schema + ".fencing_guard WHERE token = $2) $$");
+
+        Granted advanced = fencedGrant(second);
+        assertThat(advanced.fence()).isSameAs(counted);
+        assertThat(fixture.query("SELECT concat_ws(' ', resource, token, holder) FROM fencing_guard"))
+                .isEqualTo("a " + advanced.token() + " " + second);
+
+        get(backend.release("a", second));
+        assertThat(fencedGrant(holder()).fence()).isNull();
+    }
+
+    private Granted fencedGrant(Holder holder) {
+        return (Granted) inStatements(1, attempt(holder).contextWrite(context -> context.put(counted, true)));
+    }
+
+    private Mono<AttemptResult> attempt(Holder holder) {
+        return backend.tryAcquire(command("a", holder));
+    }
+
+    private <T> T inStatements(int expected, Mono<T> call) {
+        statements.set(0);
+        T result = get(call);
+        assertThat(statements).as("statements").hasValue(expected);
+        return result;
+    }
+
+    private void assertHolder(Holder holder) {
+        assertThat(fixture.query("SELECT holder FROM reactive_lock"))
+                .isEqualTo(LockCalls.uuid(holder).toString());
+    }
+}
