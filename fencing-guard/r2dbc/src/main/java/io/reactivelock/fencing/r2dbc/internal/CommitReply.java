@@ -1,11 +1,11 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.postgresql.api.PostgresqlException;
+import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import java.util.Set;
 import org.reactivestreams.Publisher;
-import reactor.core.publisher.Mono;
 
 /** The server's reply to a statement that commits, read segment by segment by one subscription. */
 public final class CommitReply {
@@ -22,22 +22,32 @@ public final class CommitReply {
         this.what = what;
     }
 
-    /** Reads one segment. Messages after the first update count belong to the commit. */
-    Publisher<Void> read(Result.Segment segment) {
-        if (segment instanceof Result.RowSegment row) {
-            Object value = row.row().get(0);
-            inRow = value instanceof Long number ? number : -1;
-        } else if (segment instanceof Result.UpdateCount count) {
+    /**
+     * Reads a result to its end, and emits this reply for each row. {@code Result.flatMap} would subscribe once for each
+     * segment.
+     */
+    Publisher<CommitReply> read(Result result) {
+        return result.filter(this::isRow).map(this::withRow);
+    }
+
+    /** Notes an update count, and throws for a message that fails the call. Messages after a count belong to the commit. */
+    private boolean isRow(Result.Segment segment) {
+        if (segment instanceof Result.UpdateCount count) {
             counted = count.value();
         } else if (segment instanceof Result.Message message) {
             if (!isNotice(message)) {
-                return Mono.error(message.exception());
+                throw message.exception();
             }
             if (counted >= 0 && WARNING.equals(message.sqlState()) && isAboutStandby(message)) {
-                return Mono.error(FenceErrors.unconfirmed(what, message.message()));
+                throw FenceErrors.unconfirmed(what, message.message());
             }
         }
-        return Mono.empty();
+        return segment instanceof Result.RowSegment;
+    }
+
+    private CommitReply withRow(Readable row) {
+        inRow = row.get(0) instanceof Long number ? number : -1;
+        return this;
     }
 
     /**

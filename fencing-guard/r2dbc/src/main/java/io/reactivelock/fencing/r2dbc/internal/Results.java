@@ -66,7 +66,7 @@ public final class Results {
 
     /** Runs an auto-commit statement, or two statements that end with COMMIT, and checks the reply for warnings. */
     public static Mono<Void> committed(String what, Statement statement) {
-        return read(new CommitReply(what), statement);
+        return read(new CommitReply(what), statement).then();
     }
 
     /**
@@ -74,13 +74,11 @@ public final class Results {
      */
     public static Mono<CommitReply> written(String what, Statement statement) {
         CommitReply reply = new CommitReply(what);
-        return read(reply, statement).thenReturn(reply);
+        return read(reply, statement).last(reply);
     }
 
-    private static Mono<Void> read(CommitReply reply, Statement statement) {
-        return Flux.from(statement.execute())
-                .concatMap(result -> result.flatMap(reply::read))
-                .then();
+    private static Flux<CommitReply> read(CommitReply reply, Statement statement) {
+        return Flux.from(statement.execute()).concatMap(reply::read);
     }
 
     private static <T> T value(Readable row, Class<T> type) {
