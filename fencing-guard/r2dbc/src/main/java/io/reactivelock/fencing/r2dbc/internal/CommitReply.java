@@ -23,14 +23,14 @@ public final class CommitReply {
     }
 
     /**
-     * Reads a result to its end, and emits this reply for each row. {@code Result.flatMap} would subscribe once for each
-     * segment.
+     * Reads a result to its end, and emits this reply for each row. {@code Result.flatMap} would subscribe once for
+     * each segment.
      */
     Publisher<CommitReply> read(Result result) {
         return result.filter(this::isRow).map(this::withRow);
     }
 
-    /** Notes an update count, and throws for a message that fails the call. Messages after a count belong to the commit. */
+    /** Notes an update count, and throws if a message fails the call. Messages after a count belong to the commit. */
     private boolean isRow(Result.Segment segment) {
         if (segment instanceof Result.UpdateCount count) {
             counted = count.value();
