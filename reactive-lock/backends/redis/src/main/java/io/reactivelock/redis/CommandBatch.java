@@ -1,9 +1,6 @@
 package io.reactivelock.redis;
 
-import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.codec.StringCodec;
-import io.lettuce.core.protocol.AsyncCommand;
-import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.netty.buffer.ByteBuf;
 import io.reactivelock.Holder;
@@ -13,21 +10,14 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One script call that carries several commands. The batch is also the call's arguments: it encodes itself straight
- * into the connection's buffer, because Lettuce's own arguments cost several objects each.
- */
-final class CommandBatch extends CommandArgs<String, String> {
+/** One script call that carries several commands. */
+final class CommandBatch extends RedisCall {
     /** A generous size of one encoded command, so that the buffer grows at most once. */
     private static final int BYTES_PER_COMMAND = 256;
 
     private static final int BYTES_OF_TERMS = 128;
-    private static final int CRLF = '\r' << 8 | '\n';
-    private static final byte[] EMPTY = {};
 
     final Scope scope;
     private final ScriptKeys keys;
@@ -35,15 +25,7 @@ final class CommandBatch extends CommandArgs<String, String> {
     private final boolean byDigest;
     private final List<Pending<?>> commands;
 
-    /** Counts the commands that are not cancelled, plus one until the batch is sent. */
-    private final AtomicInteger interested = new AtomicInteger(1);
-
-    private @Nullable AsyncCommand<String, String, String> call;
-    private volatile @Nullable StatefulConnection<String, String> connection;
-    private volatile boolean written;
-
     CommandBatch(RedisScript script, boolean byDigest, ScriptKeys keys, Scope scope, int capacity) {
-        super(StringCodec.UTF8);
         this.script = script;
         this.byDigest = byDigest;
         this.keys = keys;
@@ -53,11 +35,8 @@ final class CommandBatch extends CommandArgs<String, String> {
 
     /** Adds a command unless it was cancelled. The batch must not have been sent. */
     void include(Pending<?> pending) {
-        interested.incrementAndGet();
         if (pending.assignTo(this)) {
             commands.add(pending);
-        } else {
-            interested.decrementAndGet();
         }
     }
 
@@ -83,34 +62,18 @@ final class CommandBatch extends CommandArgs<String, String> {
         return batches;
     }
 
-    /** Hands the batch to Lettuce, which throws if its client was shut down. Returns the pending reply. */
-    AsyncCommand<String, String, String> send(StatefulConnection<String, String> target) {
-        connection = target;
-        AsyncCommand<String, String, String> sent =
-                RedisScript.dispatch(target, byDigest ? CommandType.EVALSHA : CommandType.EVAL, this);
-        call = sent;
-        loseInterest();
-        return sent;
+    @Override
+    CommandType type() {
+        return byDigest ? CommandType.EVALSHA : CommandType.EVAL;
     }
 
-    /** Returns the connection that the batch was sent on. */
-    StatefulConnection<String, String> connection() {
-        return Objects.requireNonNull(connection, "connection");
-    }
-
-    /** Returns true once no later call of any thread can overtake this batch. */
-    boolean isWritten() {
-        return written || (call != null && call.isDone());
-    }
-
-    /** Withdraws the batch from Lettuce's queue once all of its commands are cancelled. (A3) */
-    void loseInterest() {
-        if (interested.decrementAndGet() == 0 && call != null) {
-            call.cancel();
-        }
+    @Override
+    StringCodec replyCodec() {
+        return StringCodec.UTF8;
     }
 
     /** Gives each command its line of the reply. */
+    @Override
     void complete(String reply) {
         int from = 0;
         for (int i = 0; i < commands.size(); i++) {
@@ -121,6 +84,7 @@ final class CommandBatch extends CommandArgs<String, String> {
         }
     }
 
+    @Override
     void fail(Throwable error) {
         commands.forEach(pending -> pending.fail(error));
     }
@@ -136,19 +100,17 @@ final class CommandBatch extends CommandArgs<String, String> {
         return 2 + keyCount() + commands.size();
     }
 
-    /** Encodes the arguments of EVAL or EVALSHA. Lettuce calls this again if it repeats the call after a reconnect. */
     @Override
-    public void encode(ByteBuf out) {
+    void writeTo(ByteBuf out) {
         byte[] body = byDigest ? script.digest : script.text;
         out.ensureWritable(body.length + BYTES_OF_TERMS + BYTES_PER_COMMAND * commands.size());
         writeString(out, body, EMPTY);
         writeNumber(out, keyCount());
         writeKeys(out);
         writeArguments(out);
-        written = true;
     }
 
-    private LockCommand<?> command(int index) {
+    LockCommand<?> command(int index) {
         return commands.get(index).command;
     }
 
@@ -205,45 +167,5 @@ final class CommandBatch extends CommandArgs<String, String> {
         for (byte[] suffix : suffixes) {
             writeString(out, stem, suffix);
         }
-    }
-
-    /** Writes a bulk string of the Redis protocol: {@code $<length>\r\n<bytes>\r\n}. */
-    private static void writeString(ByteBuf out, byte[] stem, byte[] suffix) {
-        writeLength(out, stem.length + suffix.length);
-        writeRest(out, stem, suffix);
-    }
-
-    /** Skips empty parts, because the buffer checks its bounds and its reference count at every write. */
-    private static void writeRest(ByteBuf out, byte[] first, byte[] second) {
-        if (first.length > 0) {
-            out.writeBytes(first);
-        }
-        if (second.length > 0) {
-            out.writeBytes(second);
-        }
-        out.writeShort(CRLF);
-    }
-
-    private static void writeNumber(ByteBuf out, int number) {
-        int digits = 1;
-        for (int rest = number; rest >= 10; rest /= 10) {
-            digits++;
-        }
-        writeLength(out, digits);
-        writeDigits(out, number);
-        out.writeShort(CRLF);
-    }
-
-    private static void writeLength(ByteBuf out, int length) {
-        out.writeByte('$');
-        writeDigits(out, length);
-        out.writeShort(CRLF);
-    }
-
-    private static void writeDigits(ByteBuf out, int number) {
-        if (number >= 10) {
-            writeDigits(out, number / 10);
-        }
-        out.writeByte('0' + number % 10);
     }
 }

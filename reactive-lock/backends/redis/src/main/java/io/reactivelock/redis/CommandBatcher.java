@@ -24,12 +24,16 @@ import reactor.util.concurrent.Queues;
  * <p>One thread at a time sends, in a drain loop, and takes over the commands that other threads submit meanwhile.
  * Steps that can call a subscriber are collected as callbacks, and run after the loop. Commands that a subscriber
  * submits during a delivery, such as a release in {@code onNext}, are sent together when the delivery ends.
+ *
+ * <p>A command that finds the connection idle may leave as a {@link Shortcut}. If the server declines it, the command
+ * is repeated in a batch. A later command on the same lock starts that repeat at once, and so cannot overtake it.
  */
 final class CommandBatcher {
     final ScriptKeys keys;
     private final LazyConnection<? extends StatefulConnection<String, String>> connection;
     private final MasterCheck master;
     private final RedisScript script;
+    private final Shortcuts shortcuts = new Shortcuts();
 
     private final Queue<Pending<?>> submitted =
             Queues.<Pending<?>>unboundedMultiproducer().get();
@@ -40,10 +44,13 @@ final class CommandBatcher {
     /** The drain loop's work counter. The thread that raises it from 0 is the sender. */
     private final AtomicInteger sendRequests = new AtomicInteger();
 
-    // The sender alone uses these three. All unwritten batches are from lastSender.
+    // The sender alone uses these four. All unwritten calls are from lastSender.
     private final Deque<Pending<?>> waiting = new ArrayDeque<>();
-    private final Deque<CommandBatch> unwritten = new ArrayDeque<>();
+    private final Deque<RedisCall> unwritten = new ArrayDeque<>();
     private @Nullable Thread lastSender;
+
+    /** The last shortcut, while its command may need a repeat. */
+    private @Nullable Shortcut shortcut;
 
     private volatile boolean connecting;
     private volatile @Nullable Thread delivering;
@@ -118,13 +125,11 @@ final class CommandBatcher {
     }
 
     private boolean hasWork() {
-        return !submitted.isEmpty() || !waiting.isEmpty() || !rejected.isEmpty() || connectFailure.get() != null;
+        return !submitted.isEmpty() || !waiting.isEmpty() || !rejected.isEmpty() || connectFailure.get() != null || (shortcut != null && shortcut.isDeclined());
     }
 
     private void sendOrFail(List<Runnable> callbacks) {
-        for (Pending<?> pending = submitted.poll(); pending != null; pending = submitted.poll()) {
-            waiting.add(pending);
-        }
+        takeSubmitted();
         Throwable failure = connectFailure.getAndSet(null);
         if (failure != null) {
             failWaiting(failure, callbacks);
@@ -143,10 +148,33 @@ final class CommandBatcher {
         Throwable refusal = master.refusal(opened);
         if (refusal == null) {
             sendRetries(opened, callbacks);
+            sendShortcut(opened, callbacks);
             sendWaiting(opened, callbacks);
         } else {
             connection.expectReply();
             failAll(connection.explain(opened, refusal), callbacks);
+        }
+    }
+
+    private void takeSubmitted() {
+        for (Pending<?> pending = submitted.poll(); pending != null; pending = submitted.poll()) {
+            // Without an order of calls, a repeat could arrive after the commands that follow the shortcut's reply.
+            if (shortcut != null && shortcut.sharesLockWith(pending) && keys.topology().isOrdered()) {
+                retire(shortcut);
+            }
+            waiting.add(pending);
+        }
+        if (shortcut != null && (shortcut.isDeclined() || shortcut.pending.isEnded())) {
+            retire(shortcut);
+        }
+    }
+
+    /** Repeats the shortcut's command, unless it has ended. Attempts and releases are safe to repeat. (A2, C3) */
+    private void retire(Shortcut last) {
+        shortcut = null;
+        if (!last.pending.isEnded()) {
+            last.pending.markRepeated();
+            waiting.addFirst(last.pending);
         }
     }
 
@@ -170,7 +198,7 @@ final class CommandBatcher {
      * only after its own batches, or after batches that are written. Otherwise the next reply resumes the sending. (A4)
      */
     private boolean wouldOvertake() {
-        CommandBatch first = unwritten.peek();
+        RedisCall first = unwritten.peek();
         while (first != null && first.isWritten()) {
             unwritten.remove();
             first = unwritten.peek();
@@ -180,7 +208,17 @@ final class CommandBatcher {
 
     private void sendRetries(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
         for (Rejected next = rejected.poll(); next != null; next = rejected.poll()) {
-            next.retries().forEach(batch -> send(batch, opened, callbacks));
+            next.retries().forEach(batch -> sendBatch(batch, opened, callbacks));
+        }
+    }
+
+    /** Needs an idle connection, because the shortcut would overtake an earlier batch that the server rejects. */
+    private void sendShortcut(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
+        if (waiting.size() == 1 && shortcut == null && inFlight.get() == 0 && rejected.isEmpty()) {
+            shortcut = shortcuts.find(waiting.element(), opened);
+            if (shortcut != null && waiting.remove().assignTo(shortcut)) {
+                send(shortcut, opened, callbacks);
+            }
         }
     }
 
@@ -193,30 +231,33 @@ final class CommandBatcher {
             while (batch.size() < maxSize && !waiting.isEmpty()) {
                 batch.include(waiting.remove());
             }
+            sendBatch(batch, opened, callbacks);
+        }
+    }
+
+    private void sendBatch(CommandBatch batch, StatefulConnection<String, String> opened, List<Runnable> callbacks) {
+        if (batch.size() > 0) {
             send(batch, opened, callbacks);
         }
     }
 
     @SuppressWarnings("CatchingUnchecked") // even after an Error of the driver, the commands need an answer
-    private void send(CommandBatch batch, StatefulConnection<String, String> opened, List<Runnable> callbacks) {
-        if (batch.size() == 0) {
-            return;
-        }
+    private void send(RedisCall call, StatefulConnection<String, String> opened, List<Runnable> callbacks) {
         inFlight.incrementAndGet();
         connection.expectReply();
-        AsyncCommand<String, String, String> call;
+        AsyncCommand<String, String, String> sent;
         try {
-            call = batch.send(opened);
+            sent = call.send(opened);
         } catch (Throwable refused) {
-            callbacks.add(() -> settle(batch, null, refused));
+            callbacks.add(() -> settle(call, null, refused));
             return;
         }
         if (keys.topology().isOrdered()) {
-            unwritten.add(batch);
+            unwritten.add(call);
             lastSender = Thread.currentThread();
         }
         // The call may have ended already, and then onComplete delivers at once.
-        callbacks.add(() -> call.onComplete((reply, error) -> ended(batch, reply, error)));
+        callbacks.add(() -> sent.onComplete((reply, error) -> ended(call, reply, error)));
     }
 
     private void connect() {
@@ -233,37 +274,48 @@ final class CommandBatcher {
         drain();
     }
 
-    private void ended(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
-        connection.ended(batch.connection(), error);
+    private void ended(RedisCall call, @Nullable String reply, @Nullable Throwable error) {
+        connection.ended(call.connection(), error);
         if (reply == null || master.isMaster()) {
-            settle(batch, reply, error);
+            settle(call, reply, error);
         } else {
-            master.confirm(reply).subscribe(valid -> settle(batch, valid, null), e -> settle(batch, null, e));
+            master.confirm(reply).subscribe(valid -> settle(call, valid, null), e -> settle(call, null, e));
         }
     }
 
-    /** Queues a rejected batch for a retry, or delivers its outcome. Then sends the commands that have waited. */
-    private void settle(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
-        Scope narrower = error == null ? null : keys.narrow(batch.scope, error);
+    /** Queues a rejected call for a retry, or delivers its outcome. Then sends the commands that have waited. */
+    private void settle(RedisCall call, @Nullable String reply, @Nullable Throwable error) {
+        boolean isRetried = call instanceof CommandBatch batch
+                ? queueRetry(batch, reply, error)
+                : shortcuts.declines((Shortcut) call, reply, error);
         inFlight.decrementAndGet();
-        if (error instanceof RedisNoScriptException || narrower != null) {
-            rejected.add(new Rejected(batch, narrower));
-        } else if (delivering == Thread.currentThread()) {
-            deliver(batch, reply, error);
-            return; // the enclosing delivery drains
-        } else {
-            whileDelivering(() -> deliver(batch, reply, error));
+        if (!isRetried) {
+            if (delivering == Thread.currentThread()) {
+                deliver(call, reply, error);
+                return; // the enclosing delivery drains
+            }
+            whileDelivering(() -> deliver(call, reply, error));
         }
         drain();
     }
 
-    private void deliver(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
-        if (connection.isReplaced(batch.connection())) {
-            batch.fail(RedisErrors.replaced());
+    /** Returns false if the batch needs no retry. */
+    private boolean queueRetry(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
+        Scope narrower = error == null ? null : keys.narrow(batch.scope, error);
+        if (error instanceof RedisNoScriptException || narrower != null) {
+            return rejected.add(new Rejected(batch, narrower));
+        }
+        shortcuts.learnFrom(batch, reply);
+        return false;
+    }
+
+    private void deliver(RedisCall call, @Nullable String reply, @Nullable Throwable error) {
+        if (connection.isReplaced(call.connection())) {
+            call.fail(RedisErrors.replaced());
         } else if (reply != null) {
-            batch.complete(reply);
+            call.complete(reply);
         } else {
-            batch.fail(error == null ? new IllegalStateException("Redis answered nothing") : error);
+            call.fail(error == null ? new IllegalStateException("Redis answered nothing") : error);
         }
     }
 }

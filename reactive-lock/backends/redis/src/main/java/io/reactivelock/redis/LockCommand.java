@@ -41,6 +41,9 @@ final class LockCommand<T> extends Mono<T> {
 
     /** The part of a command that does not depend on its lock or holder, so that many commands can share it. */
     static final class Template<T> {
+        /** The release of {@code lock.lua}. */
+        static final Template<Boolean> RELEASE = of("", ScriptFormat::isDone);
+
         /** Follows the holder in the script's argument. */
         final byte[] argument;
 
@@ -50,26 +53,34 @@ final class LockCommand<T> extends Mono<T> {
         /** False if the command's key is a client's channel, which has no queue keys to declare. */
         final boolean hasQueue;
 
+        /** The key's expiry for {@code free-lock.lua}; empty unless that script can serve the command. */
+        final byte[] expiry;
+
         private final Parser<T> parser;
 
-        private Template(String argument, String terms, boolean hasQueue, Parser<T> parser) {
+        private Template(String argument, String terms, boolean hasQueue, String expiry, Parser<T> parser) {
             this.argument = ScriptFormat.bytes(argument);
             this.terms = ScriptFormat.bytes(terms);
             this.hasQueue = hasQueue;
+            this.expiry = ScriptFormat.bytes(expiry);
             this.parser = parser;
         }
 
         static <T> Template<T> of(String argument, Parser<T> parser) {
-            return new Template<>(argument, "", true, parser);
+            return new Template<>(argument, "", true, "", parser);
         }
 
         static <T> Template<T> onChannel(String argument, Parser<T> parser) {
-            return new Template<>(argument, "", false, parser);
+            return new Template<>(argument, "", false, "", parser);
         }
 
         static Template<AttemptResult> attempt(String argument, String terms, Duration leaseTime) {
+            return attempt(argument, terms, "", leaseTime);
+        }
+
+        static Template<AttemptResult> attempt(String argument, String terms, String expiry, Duration leaseTime) {
             return new Template<>(
-                    argument, terms, true, (reply, from, to) -> ScriptFormat.attemptResult(reply, from, to, leaseTime));
+                    argument, terms, true, expiry, (reply, from, to) -> ScriptFormat.attemptResult(reply, from, to, leaseTime));
         }
     }
 
@@ -100,8 +111,8 @@ final class LockCommand<T> extends Mono<T> {
     }
 
     /**
-     * The command of one subscription. Its state goes from NEW to QUEUED at the first request, then to the batch that
-     * carries it, and to ENDED with the reply or a cancellation. A rejected batch passes it on to another batch.
+     * The command of one subscription. Its state goes from NEW to QUEUED at the first request, then to the call that
+     * carries it, and to ENDED with the reply or a cancellation. A rejected call passes it on to another call.
      */
     static final class Pending<T> implements Subscription {
         private static final Object NEW = "new";
@@ -115,6 +126,7 @@ final class LockCommand<T> extends Mono<T> {
         final LockCommand<T> command;
         private final CoreSubscriber<? super T> subscriber;
         private volatile Object state = NEW;
+        private volatile boolean repeated;
 
         private Pending(LockCommand<T> command, CoreSubscriber<? super T> subscriber) {
             this.command = command;
@@ -130,22 +142,33 @@ final class LockCommand<T> extends Mono<T> {
 
         @Override
         public void cancel() {
-            if (STATE.getAndSet(this, ENDED) instanceof CommandBatch batch) {
-                batch.loseInterest();
+            if (STATE.getAndSet(this, ENDED) instanceof RedisCall call) {
+                call.loseInterest();
             }
         }
 
         /** Returns false if the subscriber has cancelled. The command must not be sent then. */
-        boolean assignTo(CommandBatch batch) {
+        boolean assignTo(RedisCall call) {
+            call.gainInterest();
             while (true) {
                 Object current = state;
                 if (current == ENDED) {
+                    call.loseInterest();
                     return false;
                 }
-                if (STATE.compareAndSet(this, current, batch)) {
+                if (STATE.compareAndSet(this, current, call)) {
                     return true;
                 }
             }
+        }
+
+        boolean isEnded() {
+            return state == ENDED;
+        }
+
+        /** Notes that an earlier call may have run the command, so that a call that fails to leave proves nothing. */
+        void markRepeated() {
+            repeated = true;
         }
 
         /** Delivers this command's line of the reply. */
@@ -179,7 +202,8 @@ final class LockCommand<T> extends Mono<T> {
         void fail(Throwable error) {
             if (end()) {
                 try {
-                    subscriber.onError(command.batcher.failure(command.lockName, error));
+                    Throwable reason = repeated ? RedisErrors.ofRepeat(error) : error;
+                    subscriber.onError(command.batcher.failure(command.lockName, reason));
                 } catch (Throwable e) {
                     subscriberFailed(e);
                 }

@@ -57,6 +57,11 @@ final class RedisErrors {
         return new RedisException("the connection was replaced");
     }
 
+    /** Makes the failure of a repeated command an unknown outcome, unless the server has answered. (A4) */
+    static Throwable ofRepeat(Throwable error) {
+        return reply(error) != null ? error : new RedisException("the command could not be repeated", error);
+    }
+
     static boolean isCrossSlot(Throwable error) {
         return error instanceof RedisCommandExecutionException
                 && code(error.getMessage()).equals("CROSSSLOT");

@@ -27,7 +27,6 @@ import reactor.util.Loggers;
 final class RedisLocks extends ScriptBackend {
     private static final Logger LOG = Loggers.getLogger(RedisLocks.class);
 
-    private static final Template<Boolean> RELEASE = Template.of("", ScriptFormat::isDone);
     private static final Template<Void> LEAVE = Template.of("-", (reply, from, to) -> null);
     private static final Template<Void> CHECK = Template.of("?", (reply, from, to) -> null);
     private static final Template<List<byte[]>> HEARTBEAT = Template.onChannel("!", RedisLocks::dueKeys);
@@ -69,12 +68,13 @@ final class RedisLocks extends ScriptBackend {
                 ScriptFormat.millis(command.leaseTime()) + options.retention().toMillis();
         String queue = checkInterval == null ? "" : queueTerms(command, checkInterval, stretch, connections.topology);
         String terms = expiry + " " + command.tokenAbove() + ' ' + command.tokens() + ' ' + queue;
-        return Template.attempt(retentionDigits, terms, command.leaseTime());
+        boolean isPlain = command.tokenAbove() == 0 && command.tokens() == 1 && options.legacyKeyPrefix() == null;
+        return Template.attempt(retentionDigits, terms, isPlain ? Long.toString(expiry) : "", command.leaseTime());
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return LockCommand.of(batcher, RELEASE, name, holder);
+        return LockCommand.of(batcher, Template.RELEASE, name, holder);
     }
 
     Mono<Void> leave(String name, Holder holder) {

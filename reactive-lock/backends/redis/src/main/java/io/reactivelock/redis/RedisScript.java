@@ -84,7 +84,7 @@ final class RedisScript {
             StatefulConnection<String, String> connection,
             CommandType type,
             Supplier<CommandArgs<String, String>> args) {
-        return Mono.fromFuture(() -> dispatch(connection, type, args.get()));
+        return Mono.fromFuture(() -> dispatch(connection, type, args.get(), StringCodec.UTF8));
     }
 
     /**
@@ -94,9 +94,9 @@ final class RedisScript {
      * new reply into the same output, so an array would start with the elements of the old reply.
      */
     static AsyncCommand<String, String, String> dispatch(
-            StatefulConnection<String, String> connection, CommandType type, CommandArgs<String, String> args) {
+            StatefulConnection<String, String> connection, CommandType type, CommandArgs<String, String> args, StringCodec replyCodec) {
         AsyncCommand<String, String, String> command =
-                new AsyncCommand<>(new Command<>(type, new ValueOutput<>(StringCodec.UTF8), args));
+                new AsyncCommand<>(new Command<>(type, new ValueOutput<>(replyCodec), args));
         RedisCommand<String, String, String> wrapper = connection.dispatch(command);
         if (wrapper != command) {
             // A Cluster connection writes the wrapper, which would not see a cancellation.

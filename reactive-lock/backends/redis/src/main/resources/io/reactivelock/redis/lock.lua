@@ -24,16 +24,15 @@
 -- Every string, table and function costs server time, so the fast path recognises its cases by lengths and offsets.
 -- Redis has no loadfile: RedisScript replaces each call of it with the file's text, as a function.
 
-local try, find, sub = redis.pcall, string.find, string.sub
-local count = #ARGV
-local replies = count > 1 and {}
-local time       -- server time in µs, 16 digits; read once per batch
-local terms      -- the last argument that had terms
-local expiry_end -- the offset after the key expiry in these terms, if they ask for one token without a floor
-local execute    -- lock-rules.lua, once it is needed
+local try, find, match, sub = redis.pcall, string.find, string.match, string.sub
+local keys, commands, count = KEYS, ARGV, #ARGV
+local time    -- server time in µs, 16 digits; read once per batch
+local terms   -- the last argument that had terms
+local expiry  -- the key expiry in these terms, if they ask for one token without a floor
+local execute -- lock-rules.lua, once it is needed
 
 for i = 1, count do
-  local key, command = KEYS[i], ARGV[i]
+  local key, command = keys[i], commands[i]
   local value, reply = try('GET', key), '1'
   local size = value and #value -- 0 for an error
   local is_own_release = #command == 16 and size == 43 and find(value, command, 21, true) == 21
@@ -44,13 +43,12 @@ for i = 1, count do
       time = micros and now[1] .. (#micros == 6 and micros or sub('00000' .. micros, -6))
     end
     if #command > 23 then
-      terms, expiry_end = command, find(command, ' 0 1 ', 24, true)
+      terms, expiry = command, match(command, '^(%d+) 0 1 ', 24)
       command = sub(command, 1, 23)
     end
-    if expiry_end and time and #command == 23
-      and (not value or size == 20 and find(value, '^%d+%-...$') and value < time) -- free, and the time is a new token
-      and not try('PSETEX', key, sub(terms, 24, expiry_end - 1),
-        time .. (value and sub(value, 17) or '-...') .. command).err then
+    local released_by = expiry and time and #command == 23 -- if the lock is free, and the time is a new token
+      and (not value and '-...' or size == 20 and value < time and match(value, '^[0-9]+(%-...)$'))
+    if released_by and not try('PSETEX', key, expiry, time .. released_by .. command).err then
       reply = time
     else
       execute = execute or loadfile('lock-rules.lua')(time)
@@ -60,6 +58,6 @@ for i = 1, count do
   if count == 1 then
     return reply
   end
-  replies[i] = reply
+  commands[i] = reply -- a new table would have to grow
 end
-return table.concat(replies, '\n')
+return table.concat(commands, '\n')

@@ -56,7 +56,8 @@ class CommandBatcherTest {
         client = RedisClient.create(RedisURI.create(proxy.host(), proxy.port()));
         backend = RedisLockBackend.create(client).keyPrefix(fixture.prefix);
         backend.connect().block(PATIENCE);
-        get(backend.tryAcquire(command("warm", holder())));
+        get(cycle("warm"));
+        get(backend.tryAcquire(command("warm", holder()))); // loads the script for lone attempts
     }
 
     @AfterEach

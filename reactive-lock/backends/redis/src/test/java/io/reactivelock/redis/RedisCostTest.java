@@ -49,8 +49,11 @@ class RedisCostTest {
     }
 
     @Test
-    @DisplayName("a free cycle is two script calls with five commands inside, and publishes nothing")
+    @DisplayName("a free cycle is one script call and a SET, or two script calls without IFEQ, and publishes nothing")
     void freeCycle() {
+        Holder probing = holder();
+        fixture.enqueue("a", probing);
+        fixture.release("a", probing);
         Holder holder = holder();
 
         Map<String, Long> cost = fixture.cost(() -> {
@@ -58,14 +61,17 @@ class RedisCostTest {
             fixture.release("a", holder);
         });
 
-        assertThat(cost).isEqualTo(Map.of("evalsha", 2L, "get", 2L, "time", 1L, "psetex", 1L, "set", 1L));
+        long scripts = fixture.hasConditionalSet() ? 1 : 2;
+        assertThat(cost).isEqualTo(Map.of("evalsha", scripts, "get", scripts, "time", 1L, "psetex", 1L, "set", 1L));
     }
 
     @Test
     @DisplayName("F3: a release wakes one of many waiters, at a cost that does not depend on their number")
     void release() {
         Holder owner = holder();
-        fixture.enqueue("a", owner);
+        RedisLockBackend granting = fixture.otherBackend(); // so that the release tries no shortcut
+        get(granting.tryAcquire(command("a", owner)));
+        granting.close().block(PATIENCE);
         Map<String, Long> cost = new HashMap<>();
         StepVerifier.create(fixture.backend.signals())
                 .expectNext(new WaitSignal.Recheck())
