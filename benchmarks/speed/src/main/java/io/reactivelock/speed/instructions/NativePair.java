@@ -58,7 +58,9 @@ final class NativePair implements MeasuredLock {
     public Mono<HeldLock> acquire(String name) {
         return Mono.defer(() -> {
             String holder = UUID.randomUUID().toString().replace("-", "");
-            return Mono.fromCompletionStage(connection.async().set(name, holder, SetArgs.Builder.nx().px(leaseTime)))
+            return Mono.fromCompletionStage(connection
+                            .async()
+                            .set(name, holder, SetArgs.Builder.nx().px(leaseTime)))
                     .<HeldLock>map(granted -> () -> release(name, holder))
                     .switchIfEmpty(Mono.error(() -> NotHeld.of(name)));
         });
@@ -70,7 +72,9 @@ final class NativePair implements MeasuredLock {
             args.add("IFEQ");
         }
         args.add(holder);
-        return Mono.fromCompletionStage(() -> connection.async().dispatch(new Keyword(delete.name()), new IntegerOutput<>(StringCodec.UTF8), args))
+        return Mono.fromCompletionStage(() -> connection
+                        .async()
+                        .dispatch(new Keyword(delete.name()), new IntegerOutput<>(StringCodec.UTF8), args))
                 .flatMap(deleted -> deleted == 1 ? Mono.empty() : Mono.error(NotHeld.of(name)));
     }
 

@@ -18,12 +18,17 @@ final class CommandBatch extends RedisCall {
     private static final int BYTES_PER_COMMAND = 256;
 
     private static final int BYTES_OF_TERMS = 128;
+    private static final byte[][] NO_KEYS = {};
 
     final Scope scope;
     private final ScriptKeys keys;
     private final RedisScript script;
     private final boolean byDigest;
     private final List<Pending<?>> commands;
+    private boolean lean;
+
+    /** The number of commands that need no repeat; negative while a lean batch waits for its reply. */
+    private volatile int served = -1;
 
     CommandBatch(RedisScript script, boolean byDigest, ScriptKeys keys, Scope scope, int capacity) {
         this.script = script;
@@ -42,6 +47,27 @@ final class CommandBatch extends RedisCall {
 
     int size() {
         return commands.size();
+    }
+
+    /** Declares only the commands' own keys; see {@link LeanBatches}. The batch must not have been sent. */
+    void makeLean() {
+        lean = true;
+    }
+
+    boolean isLean() {
+        return lean;
+    }
+
+    void markServed(int count) {
+        served = count;
+    }
+
+    int served() {
+        return served;
+    }
+
+    Pending<?> pending(int index) {
+        return commands.get(index);
     }
 
     /** Moves the commands to a batch with the script's text, for a server that does not know the digest. */
@@ -76,7 +102,8 @@ final class CommandBatch extends RedisCall {
     @Override
     void complete(String reply) {
         int from = 0;
-        for (int i = 0; i < commands.size(); i++) {
+        int lines = lean ? served : commands.size();
+        for (int i = 0; i < lines; i++) {
             int newline = reply.indexOf('\n', from);
             int to = newline < 0 ? reply.length() : newline;
             commands.get(i).complete(reply, from, to);
@@ -115,11 +142,15 @@ final class CommandBatch extends RedisCall {
     }
 
     private boolean declaresQueue(LockCommand<?> command) {
-        return scope != Scope.MOVING_SLOT && command.template.hasQueue;
+        return !lean && scope != Scope.MOVING_SLOT && command.template.hasQueue;
+    }
+
+    private byte[][] sharedKeys() {
+        return lean ? NO_KEYS : keys.shared(scope);
     }
 
     private int keyCount() {
-        int count = commands.size() + keys.shared(scope).length;
+        int count = commands.size() + sharedKeys().length;
         for (int i = 0; i < commands.size(); i++) {
             if (declaresQueue(command(i))) {
                 count += ScriptKeys.QUEUE_SUFFIXES.length + (keys.hasLegacy() ? ScriptKeys.LEGACY_SUFFIXES.length : 0);
@@ -142,7 +173,7 @@ final class CommandBatch extends RedisCall {
                 }
             }
         }
-        writeStrings(out, EMPTY, keys.shared(scope));
+        writeStrings(out, EMPTY, sharedKeys());
     }
 
     private void writeArguments(ByteBuf out) {

@@ -27,6 +27,7 @@ import reactor.util.concurrent.Queues;
  *
  * <p>A command that finds the connection idle may leave as a {@link Shortcut}. If the server declines it, the command
  * is repeated in a batch. A later command on the same lock starts that repeat at once, and so cannot overtake it.
+ * Batches save keys in a similar way, as {@link LeanBatches}.
  */
 final class CommandBatcher {
     final ScriptKeys keys;
@@ -44,9 +45,10 @@ final class CommandBatcher {
     /** The drain loop's work counter. The thread that raises it from 0 is the sender. */
     private final AtomicInteger sendRequests = new AtomicInteger();
 
-    // The sender alone uses these four. All unwritten calls are from lastSender.
+    // The sender alone uses these five. All unwritten calls are from lastSender.
     private final Deque<Pending<?>> waiting = new ArrayDeque<>();
     private final Deque<RedisCall> unwritten = new ArrayDeque<>();
+    private final LeanBatches lean = new LeanBatches();
     private @Nullable Thread lastSender;
 
     /** The last shortcut, while its command may need a repeat. */
@@ -125,11 +127,17 @@ final class CommandBatcher {
     }
 
     private boolean hasWork() {
-        return !submitted.isEmpty() || !waiting.isEmpty() || !rejected.isEmpty() || connectFailure.get() != null || (shortcut != null && shortcut.isDeclined());
+        return !submitted.isEmpty()
+                || !waiting.isEmpty()
+                || !rejected.isEmpty()
+                || connectFailure.get() != null
+                || (shortcut != null && shortcut.isDeclined())
+                || lean.hasSettled();
     }
 
     private void sendOrFail(List<Runnable> callbacks) {
         takeSubmitted();
+        lean.retire(waiting);
         Throwable failure = connectFailure.getAndSet(null);
         if (failure != null) {
             failWaiting(failure, callbacks);
@@ -159,7 +167,9 @@ final class CommandBatcher {
     private void takeSubmitted() {
         for (Pending<?> pending = submitted.poll(); pending != null; pending = submitted.poll()) {
             // Without an order of calls, a repeat could arrive after the commands that follow the shortcut's reply.
-            if (shortcut != null && shortcut.sharesLockWith(pending) && keys.topology().isOrdered()) {
+            if (shortcut != null
+                    && shortcut.sharesLockWith(pending)
+                    && keys.topology().isOrdered()) {
                 retire(shortcut);
             }
             waiting.add(pending);
@@ -214,7 +224,7 @@ final class CommandBatcher {
 
     /** Needs an idle connection, because the shortcut would overtake an earlier batch that the server rejects. */
     private void sendShortcut(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
-        if (waiting.size() == 1 && shortcut == null && inFlight.get() == 0 && rejected.isEmpty()) {
+        if (waiting.size() == 1 && shortcut == null && lean.isEmpty() && inFlight.get() == 0 && rejected.isEmpty()) {
             shortcut = shortcuts.find(waiting.element(), opened);
             if (shortcut != null && waiting.remove().assignTo(shortcut)) {
                 send(shortcut, opened, callbacks);
@@ -225,14 +235,21 @@ final class CommandBatcher {
     private void sendWaiting(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
         RedisTopology topology = keys.topology();
         int maxSize = topology.maxBatchSize;
-        while (!waiting.isEmpty() && (inFlight.get() < topology.maxBatchesInFlight || waiting.size() >= maxSize)) {
+        while (canTakeNext() && (inFlight.get() < topology.maxBatchesInFlight || waiting.size() >= maxSize)) {
             CommandBatch batch =
                     new CommandBatch(script, true, keys, topology.scope(), Math.min(waiting.size(), maxSize));
-            while (batch.size() < maxSize && !waiting.isEmpty()) {
+            while (batch.size() < maxSize && canTakeNext()) {
                 batch.include(waiting.remove());
+            }
+            if (!keys.hasLegacy()) {
+                lean.consider(batch);
             }
             sendBatch(batch, opened, callbacks);
         }
+    }
+
+    private boolean canTakeNext() {
+        return !waiting.isEmpty() && !lean.delays(waiting.element());
     }
 
     private void sendBatch(CommandBatch batch, StatefulConnection<String, String> opened, List<Runnable> callbacks) {
@@ -301,6 +318,9 @@ final class CommandBatcher {
 
     /** Returns false if the batch needs no retry. */
     private boolean queueRetry(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
+        if (batch.isLean()) {
+            return LeanBatches.settle(batch, reply, error);
+        }
         Scope narrower = error == null ? null : keys.narrow(batch.scope, error);
         if (error instanceof RedisNoScriptException || narrower != null) {
             return rejected.add(new Rejected(batch, narrower));

@@ -80,7 +80,11 @@ final class LockCommand<T> extends Mono<T> {
 
         static Template<AttemptResult> attempt(String argument, String terms, String expiry, Duration leaseTime) {
             return new Template<>(
-                    argument, terms, true, expiry, (reply, from, to) -> ScriptFormat.attemptResult(reply, from, to, leaseTime));
+                    argument,
+                    terms,
+                    true,
+                    expiry,
+                    (reply, from, to) -> ScriptFormat.attemptResult(reply, from, to, leaseTime));
         }
     }
 

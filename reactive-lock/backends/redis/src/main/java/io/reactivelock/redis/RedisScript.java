@@ -94,7 +94,10 @@ final class RedisScript {
      * new reply into the same output, so an array would start with the elements of the old reply.
      */
     static AsyncCommand<String, String, String> dispatch(
-            StatefulConnection<String, String> connection, CommandType type, CommandArgs<String, String> args, StringCodec replyCodec) {
+            StatefulConnection<String, String> connection,
+            CommandType type,
+            CommandArgs<String, String> args,
+            StringCodec replyCodec) {
         AsyncCommand<String, String, String> command =
                 new AsyncCommand<>(new Command<>(type, new ValueOutput<>(replyCodec), args));
         RedisCommand<String, String, String> wrapper = connection.dispatch(command);

@@ -109,8 +109,13 @@ final class Shortcuts {
     /** Sends a condition that must fail, for a key that never exists. The key has the lock's slot and access rights. */
     @SuppressWarnings("CatchingUnchecked") // even after an Error of the driver, the release needs an answer
     private void probe(String key, StatefulConnection<String, String> connection) {
-        CommandArgs<String, String> args =
-                RedisScript.args().addKey(key).add("1").add("IFEQ").add("0").add("PX").add(1);
+        CommandArgs<String, String> args = RedisScript.args()
+                .addKey(key)
+                .add("1")
+                .add("IFEQ")
+                .add("0")
+                .add("PX")
+                .add(1);
         try {
             RedisScript.dispatch(connection, CommandType.SET, args, StringCodec.UTF8)
                     .onComplete((reply, error) -> {

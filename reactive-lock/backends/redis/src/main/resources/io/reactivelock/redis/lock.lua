@@ -20,6 +20,9 @@
 --          d[ <key in hex>]...                                  heartbeat, with the locks that are due
 --          -<code> <text>                                       failed
 --
+-- A lean batch has several commands, and declares only their own keys. It ends before the first command that needs more
+-- than the fast path, so its reply can have fewer lines. The client repeats the rest with all keys.
+--
 -- This file is the fast path: it takes and releases an uncontended lock, and passes all other cases to lock-rules.lua.
 -- Every string, table and function costs server time, so the fast path recognises its cases by lengths and offsets.
 -- Redis has no loadfile: RedisScript replaces each call of it with the file's text, as a function.
@@ -50,6 +53,8 @@ for i = 1, count do
       and (not value and '-...' or size == 20 and value < time and match(value, '^[0-9]+(%-...)$'))
     if released_by and not try('PSETEX', key, expiry, time .. released_by .. command).err then
       reply = time
+    elseif count > 1 and #keys == count then
+      return table.concat(commands, '\n', 1, i - 1)
     else
       execute = execute or loadfile('lock-rules.lua')(time)
       reply = execute(key, value, command, terms)

@@ -21,6 +21,7 @@ import io.reactivelock.spi.AttemptResult.Queued;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -34,6 +35,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -305,6 +308,62 @@ class CommandBatcherTest {
 
         System.out.println("Redis was held for about " + 100 * perOperation + " µs by a full call of 100 operations");
         assertThat(100 * perOperation).isLessThan(5_000);
+    }
+
+    @Test
+    @DisplayName("batches on free locks omit the queue keys, until one meets a busy lock")
+    void leanBatches() {
+        long full = requestBytes("a");
+        becomeLean();
+        assertThat(requestBytes("b")).isLessThan(full * 3 / 4);
+
+        fixture.tryAcquire("c7", holder());
+        requestBytes("c");
+
+        assertThat(requestBytes("d")).isGreaterThan(full * 3 / 4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisplayName("F3: the commands that a lean batch leaves over are repeated before later commands on their locks")
+    void leanBatchKeepsTheOrder(boolean flushScripts) {
+        Holder owner = holder();
+        Holder waiter = holder();
+        Holder leaving = holder();
+        fixture.tryAcquire("busy", owner);
+        fixture.enqueue("busy", waiter);
+        becomeLean();
+        if (flushScripts) {
+            fixture.redis().scriptFlush();
+        }
+        // Two commands are sent alone. The next hundred are a lean batch, and the last hundred another batch.
+        List<Mono<?>> commands = new ArrayList<>();
+        IntStream.range(0, 202).forEach(i -> commands.add(backend.tryAcquire(command("free" + i, holder()))));
+        commands.set(50, backend.release("busy", owner));
+        commands.set(60, backend.tryAcquire(command("left", leaving)));
+        commands.set(150, backend.leave("left", leaving).thenReturn(true));
+
+        List<Object> results =
+                batched(() -> Flux.<Object>mergeSequential(commands, 256, 1).collectList());
+
+        assertThat(results).filteredOn(Granted.class::isInstance).hasSize(200);
+        assertThat(results.get(50)).isEqualTo(true);
+        assertThat(fixture.stored("busy").holder()).isEqualTo(waiter);
+        assertThat(fixture.stored("left").holder()).isNull();
+    }
+
+    private void becomeLean() {
+        for (int i = 0; i < LeanBatches.PAUSE; i++) {
+            requestBytes("lean" + i + "-");
+        }
+    }
+
+    private long requestBytes(String name) {
+        long before = proxy.requestBytes();
+        batched(() -> Flux.range(0, 64)
+                .flatMap(i -> backend.tryAcquire(command(name + i, holder())), 64)
+                .collectList());
+        return proxy.requestBytes() - before;
     }
 
     private void fullCall(String name, int round) {

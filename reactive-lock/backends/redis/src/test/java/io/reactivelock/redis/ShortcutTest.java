@@ -137,8 +137,8 @@ class ShortcutTest {
     @DisplayName("a busy lock costs one more call, but only after a free one")
     void busyLock() {
         fixture.tryAcquire("a", holder());
-        Runnable attempt = () ->
-                assertThat(get(backend.tryAcquire(command("a", holder)))).isInstanceOf(Busy.class);
+        Runnable attempt =
+                () -> assertThat(get(backend.tryAcquire(command("a", holder)))).isInstanceOf(Busy.class);
 
         assertThat(fixture.cost(attempt)).containsEntry("evalsha", 2L);
         assertThat(fixture.cost(attempt)).containsEntry("evalsha", 1L);
