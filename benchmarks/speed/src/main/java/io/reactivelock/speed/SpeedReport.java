@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import tools.jackson.databind.json.JsonMapper;
@@ -24,20 +25,55 @@ import tools.jackson.databind.json.JsonMapper;
  * @param plan the size of the run
  * @param machine the state of the machine before the run
  * @param server description of the Redis server
- * @param answers one result for each question
+ * @param answers one result for each question that was answered
+ * @param failures one sentence for each question that failed
  */
-record SpeedReport(SpeedPlan plan, Machine machine, String server, List<QuestionResult> answers) {
+record SpeedReport(
+        SpeedPlan plan, Machine machine, String server, List<QuestionResult> answers, List<String> failures) {
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
-    /** Writes the report, the ratios and the charts. */
+    /** System property with the commit under measurement; benchmarks/speed/run sets it. */
+    private static final String COMMIT = "reactivelock.benchmarks.commit";
+
+    /** The file that the scripts {@code publish} and {@code costs} read. */
+    private record Summary(String plan, String commit, String machine, String server, List<Section> benchmarks) {}
+
+    private record Section(String name, Map<String, Value> values, List<Figure> figures, List<String> notes) {}
+
+    private record Value(double value, String goal, boolean reached) {}
+
+    /** Writes the figures and the charts. */
     void write(Path directory) {
+        writeFigures(directory);
+        try {
+            Charts.write(answers, directory);
+        } catch (IOException e) {
+            throw new BenchmarkException("Cannot write the charts to " + directory + ": " + e, e);
+        }
+    }
+
+    /** Writes the report, the ratios and the summary. */
+    void writeFigures(Path directory) {
         try {
             Files.writeString(directory.resolve("results.md"), markdown());
             Files.writeString(directory.resolve("ratios.json"), json() + "\n");
-            Charts.write(answers, directory);
+            Files.writeString(directory.resolve("summary.json"), JSON.writeValueAsString(summary()) + "\n");
         } catch (IOException e) {
             throw new BenchmarkException("Cannot write the results to " + directory + ": " + e, e);
         }
+    }
+
+    private Summary summary() {
+        List<Section> sections = answers.stream().map(SpeedReport::summary).toList();
+        return new Summary(plan.title(), System.getProperty(COMMIT, "unknown"), machine.toString(), server, sections);
+    }
+
+    private static Section summary(QuestionResult answer) {
+        Map<String, Value> values = new TreeMap<>();
+        answer.values()
+                .forEach((key, value) ->
+                        values.put(key.json(), new Value(rounded(value), key.goal(), key.isReached(value))));
+        return new Section(answer.question().name(), values, answer.figures(), answer.notes());
     }
 
     /** Returns one JSON object with the values of all measured keys, in the order of {@link Key}. */
@@ -50,6 +86,7 @@ record SpeedReport(SpeedPlan plan, Machine machine, String server, List<Question
     String markdown() {
         return Stream.of(
                         Stream.of(head()),
+                        failures.stream().map(failure -> "**Not measured.** " + failure + "\n"),
                         Stream.of(goals(true), goals(false)),
                         answers.stream().map(SpeedReport::section))
                 .flatMap(part -> part)
@@ -80,7 +117,7 @@ record SpeedReport(SpeedPlan plan, Machine machine, String server, List<Question
                 steady
                         ? "### Counts and CPU time\n\nOther load on the machine has little effect on these values.\n\n"
                         : "### Throughput and latency\n\nOther load on the machine affects these values. Treat"
-                                + " differences below a factor of 1.5 as noise.\n\n");
+                                + " small differences as noise.\n\n");
         table.append("| Measurement | Goal | Result | Goal met |\n|---|---|---|---|\n");
         values.forEach((key, value) -> table.append("| ")
                 .append(key.title())

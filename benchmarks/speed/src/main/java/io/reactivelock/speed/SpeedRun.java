@@ -12,19 +12,23 @@ import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.speed.harness.SpeedPlan;
 import io.reactivelock.speed.hotkey.HotKeyQuestion;
 import io.reactivelock.speed.permits.PermitsQuestion;
 import io.reactivelock.speed.renewal.RenewalQuestion;
 import io.reactivelock.speed.spring.SpringQuestion;
+import io.reactivelock.speed.waiting.ClusterQuestion;
 import io.reactivelock.speed.waiting.WaitingQuestion;
 import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -38,7 +42,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command line entry point. Exits with 0 if all measurements completed, or with 2 and a one-line error. */
+/** The command line entry point. Exits with 0 if all measurements completed, or with 2 and one line for each error. */
 @Command(
         name = "benchmarks/speed/run",
         sortOptions = false,
@@ -47,6 +51,7 @@ import picocli.CommandLine.Option;
             "Compares Reactive Lock with bare Lettuce, Redisson, Spring Integration and ShedLock. Starts its own"
                     + " servers on free ports and stops them afterwards.",
             "Writes raw JMH results, a Markdown report and SVG charts. A missed goal does not change the exit code."
+                    + " A failed benchmark does not stop the others."
         },
         exitCodeListHeading = "%nExit code:%n",
         exitCodeList = {"0:all measurements completed", "2:invalid options, or a measurement failed"})
@@ -54,12 +59,14 @@ final class SpeedRun implements Callable<Integer> {
     /** System property with the directory of the module; benchmarks/speed/run sets it. */
     private static final String HOME = "reactivelock.benchmarks.home";
 
+    /** Renewal comes first, because it measures the heap, on which closed clients leave garbage for a while. */
     static final List<Question> QUESTIONS = List.of(
+            new RenewalQuestion(),
             new FreeCycleQuestion(),
             new HotKeyQuestion(),
             new HandOffQuestion(),
-            new RenewalQuestion(),
             new WaitingQuestion(),
+            new ClusterQuestion(),
             new CancelQuestion(),
             new PermitsQuestion(),
             new FencedQuestion(),
@@ -76,6 +83,11 @@ final class SpeedRun implements Callable<Integer> {
             names = "--quick",
             description = "finish within five minutes on two cores: fewer benchmarks, libraries and leases")
     private boolean quick;
+
+    @Option(
+            names = "--all-peers",
+            description = "also measure the competitors in Redis that no ratio needs, which takes longer")
+    private boolean allPeers;
 
     @Option(
             names = "--only",
@@ -147,27 +159,48 @@ final class SpeedRun implements Callable<Integer> {
         prepare(results);
         Machine machine = Machine.now();
         try (RedisServer redis = RedisServer.start()) {
-            Bench bench = new Bench(plan, redis.uri(), results, step -> err.println("benchmarks: " + step));
-            List<QuestionResult> answers =
-                    questions.stream().map(question -> ask(question, bench)).toList();
-            SpeedReport report = new SpeedReport(plan, machine, redis.description(), answers);
+            Bench bench = new Bench(allPeers ? plan.withAllPeers() : plan, redis.uri(), results, this::progress);
+            SpeedReport report = ask(questions, bench, machine, redis.description());
             out.println(report.markdown());
             report.write(results);
             err.println("benchmarks: the raw results, report and charts are in " + results);
+            report.failures().forEach(failure -> refuse(err, failure));
             if (json) {
                 out.println(report.json());
             }
+            return report.failures().isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.USAGE;
         }
-        return CommandLine.ExitCode.OK;
     }
 
-    private static QuestionResult ask(Question question, Bench bench) {
-        try {
-            return question.answer(bench);
-        } catch (BenchmarkException e) {
-            throw e;
-        } catch (RuntimeException e) {
-            throw new BenchmarkException("The benchmark '" + question.name() + "' failed: " + e, e);
+    private void progress(String step) {
+        Duration elapsed =
+                Duration.ofMillis(ManagementFactory.getRuntimeMXBean().getUptime());
+        err.printf("benchmarks: %2d:%02d %s%n", elapsed.toMinutes(), elapsed.toSecondsPart(), step);
+    }
+
+    /** Asks each question on an empty Redis. Saves the figures after each, so that an aborted run keeps them. */
+    static SpeedReport ask(List<Question> questions, Bench bench, Machine machine, String server) {
+        List<QuestionResult> answers = new ArrayList<>();
+        List<String> failures = new ArrayList<>();
+        SpeedReport report = new SpeedReport(bench.plan(), machine, server, answers, failures);
+        for (Question question : questions) {
+            try {
+                flush(bench.redis());
+                answers.add(question.answer(bench));
+            } catch (RuntimeException e) {
+                String failure = "The benchmark '" + question.name() + "' failed: "
+                        + (e instanceof BenchmarkException ? e.getMessage() : e);
+                failures.add(failure);
+                bench.progress().accept(failure);
+            }
+            report.writeFigures(bench.results());
+        }
+        return report;
+    }
+
+    private static void flush(String server) {
+        try (RedisStats redis = new RedisStats(server)) {
+            redis.flush();
         }
     }
 

@@ -1,34 +1,42 @@
 package io.reactivelock.speed;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.speed.adapter.Adapter;
 import io.reactivelock.speed.adapter.AdapterCycle;
 import io.reactivelock.speed.cancel.CancelQuestion;
+import io.reactivelock.speed.fenced.Accounts;
+import io.reactivelock.speed.fenced.FencedQuestion;
 import io.reactivelock.speed.fenced.FencedWrite;
 import io.reactivelock.speed.fenced.WriteForm;
 import io.reactivelock.speed.freecycle.FreeCycle;
 import io.reactivelock.speed.handoff.HandOffQuestion;
 import io.reactivelock.speed.harness.Bench;
+import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.SpeedPlan;
+import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.hotkey.ManyClients;
 import io.reactivelock.speed.renewal.RenewalQuestion;
 import io.reactivelock.speed.spring.LockForm;
 import io.reactivelock.speed.spring.LockFormCycle;
 import io.reactivelock.speed.subject.Subject;
+import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -37,11 +45,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A run that is over in seconds measures what a long one does")
 // ends what hangs: the JVMs that measure start one after the other, slowly on a busy machine
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("long")
+@Tag("nightly")
 class SmokeTest {
     /** So many that what they take of the heap is more than what comes and goes there. */
     private static final int LEASES = 2_000;
@@ -67,29 +77,65 @@ class SmokeTest {
     void jmhMeasuresSubjectsInTurnsAndKeepsItsJson() {
         List<Subject> subjects = List.of(Subject.BARE_LETTUCE, Subject.REACTIVE_LOCK);
 
-        Scores scores = Jmh.run(bench(tiny(2)), FreeCycle.class, "inFlight64", server.uri(), "subject", subjects);
+        Workload lone = new Workload("inFlight1", server.uri(), List.of(Subject.REACTIVE_LOCK), 1);
+        Workload many = new Workload("inFlight64", server.uri(), subjects, 1);
 
+        Map<Workload, Scores> measured = Jmh.run(bench(tiny(2)), FreeCycle.class, "subject", lone, many);
+
+        assertThat(lone.in(measured).of(Subject.REACTIVE_LOCK)).isPositive();
+        Scores scores = many.in(measured);
         assertThat(scores.ratio(Subject.REACTIVE_LOCK, Subject.BARE_LETTUCE)).isPositive();
         assertThat(scores.of(Subject.REACTIVE_LOCK, "gc.alloc.rate.norm")).isPositive();
         assertThat(scores.cpuRatio(Subject.REACTIVE_LOCK, Subject.BARE_LETTUCE)).isPositive();
-        assertThat(progress).containsExactly("FreeCycle-inFlight64-1", "FreeCycle-inFlight64-2");
-        assertThat(results.resolve("FreeCycle-inFlight64-1.json"))
+        assertThat(progress).containsExactly("FreeCycle-warm-up", "FreeCycle-1", "FreeCycle-2");
+        assertThat(results.resolve("FreeCycle-inFlight64.json"))
                 .content()
                 .containsSubsequence("BARE_LETTUCE", "REACTIVE_LOCK");
-        assertThat(results.resolve("FreeCycle-inFlight64-2.json"))
-                .content()
-                .containsSubsequence("REACTIVE_LOCK", "BARE_LETTUCE");
+    }
+
+    @Test
+    void aFailedSubjectEndsTheBenchmarkAndNamesItsLog() {
+        Workload missing = new Workload("none", server.uri(), List.of(Subject.BARE_LETTUCE), 1);
+        Path log = results.resolve("FreeCycle-BARE_LETTUCE.log");
+
+        assertThatThrownBy(() -> Jmh.run(bench(tiny(1)), FreeCycle.class, "subject", missing))
+                .isInstanceOf(BenchmarkException.class)
+                .hasMessageEndingWith(log.toString());
+        assertThat(log).content().contains("NoBenchmarksException");
+    }
+
+    /** The waiters have their own test, because their question always takes minutes. */
+    @ParameterizedTest
+    @ValueSource(strings = {"free-cycle", "hot-key", "permits", "adapter", "etcd", "zookeeper", "spring", "database"})
+    void everyThroughputBenchmarkMeasuresItsKeys(String name) {
+        if (name.equals("etcd")) {
+            EtcdServer.missingExecutable().ifPresent(Assumptions::abort);
+        }
+        Question question = SpeedRun.QUESTIONS.stream()
+                .filter(one -> one.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(ask(question).values()).containsOnlyKeys(question.keys());
+    }
+
+    @Test
+    void delayedWritesPassTheProxy() {
+        QuestionResult answer = ask(new FencedQuestion());
+
+        assertThat(answer.values().get(Key.FENCED_DELAYED_ROUND_TRIP)).isGreaterThan(1);
+        assertThat(answer.figures())
+                .filteredOn(figure -> figure.metric().equals("1 connection, delay"))
+                .hasSize(2)
+                .allSatisfy(
+                        writesPerSecond -> assertThat(writesPerSecond.value()).isLessThan(1_000));
     }
 
     @Test
     void grantsAreCountedByClient() {
-        Scores scores = Jmh.run(
-                bench(tiny(1)),
-                ManyClients.class,
-                "clients16",
-                server.uri(),
-                "subject",
-                List.of(Subject.REACTIVE_LOCK));
+        Workload workload = new Workload("clients16", server.uri(), List.of(Subject.REACTIVE_LOCK), 1);
+
+        Scores scores = workload.in(Jmh.run(bench(tiny(1)), ManyClients.class, "subject", workload));
 
         assertThat(scores.of(Subject.REACTIVE_LOCK, "fewest"))
                 .isPositive()
@@ -101,6 +147,7 @@ class SmokeTest {
     void everyFormOfAWriteWrites(WriteForm form) {
         FencedWrite benchmark = new FencedWrite();
         benchmark.form = form;
+        Accounts.create(PostgresServer.shared().r2dbcUrl());
         runHere(PostgresServer.shared().r2dbcUrl(), benchmark::open, benchmark::connections1, benchmark::close);
     }
 
@@ -167,7 +214,7 @@ class SmokeTest {
                 "tiny",
                 List.of(),
                 rounds,
-                0,
+                Duration.ofMillis(8),
                 1,
                 Duration.ofMillis(50),
                 20,

@@ -16,9 +16,10 @@ import tools.jackson.databind.json.JsonMapper;
 class SpeedReportTest {
     private final SpeedReport report = new SpeedReport(
             SpeedPlan.QUICK,
-            new Machine(2, 0.1),
+            new Machine("", 2, 0.1),
             "Redis 0",
-            SpeedRun.QUESTIONS.stream().map(SpeedReportTest::answered).toList());
+            SpeedRun.QUESTIONS.stream().map(SpeedReportTest::answered).toList(),
+            List.of());
 
     @Test
     void theJsonHasEveryKeyInOrder() {
@@ -43,9 +44,9 @@ class SpeedReportTest {
 
     @Test
     void aBusyMachineIsTold() {
-        assertThat(new Machine(2, 0.1)).asString().doesNotContain("busy");
-        assertThat(new Machine(2, -1)).asString().doesNotContain("busy");
-        assertThat(new Machine(2, 0.52)).asString().contains("busy", "52 %");
+        assertThat(new Machine("", 2, 0.1)).asString().doesNotContain("busy");
+        assertThat(new Machine("", 2, -1)).asString().doesNotContain("busy");
+        assertThat(new Machine("", 2, 0.52)).asString().contains("busy", "52 %");
     }
 
     @Test
@@ -58,7 +59,7 @@ class SpeedReportTest {
         assertThat(directory.resolve("free-cycle-bytes.svg")).isNotEmptyFile();
     }
 
-    private static QuestionResult answered(Question question) {
+    static QuestionResult answered(Question question) {
         QuestionResult.Builder answer = new QuestionResult.Builder(question)
                 .figure("slow", "cycles/s", "ours", 1_234.6)
                 .figure("slow", "cycles/s", "theirs", 2.5)

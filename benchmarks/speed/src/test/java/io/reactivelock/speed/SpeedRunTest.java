@@ -2,7 +2,12 @@ package io.reactivelock.speed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Key;
+import io.reactivelock.speed.harness.Question;
+import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.SpeedPlan;
+import io.reactivelock.testservers.RedisServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -10,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +34,7 @@ class SpeedRunTest {
                 "--bogus | Unknown option: '--bogus'. See benchmarks/speed/run --help.",
                 "more | Unmatched argument at index 0: 'more'. See benchmarks/speed/run --help.",
                 "--only | Missing required parameter",
-                "--only=speed | Unknown benchmark 'speed'; choose one of free-cycle, hot-key, hand-off, renewal, waiting,",
+                "--only=speed | Unknown benchmark 'speed'; choose one of renewal, free-cycle, hot-key, hand-off, waiting,",
                 "--results | Missing required parameter"
             })
     void wrongOptions(String option, String sentence) {
@@ -47,7 +53,14 @@ class SpeedRunTest {
         assertThat(run("--help")).isZero();
         assertThat(err.toString(StandardCharsets.UTF_8)).isEmpty();
         assertThat(out.toString(StandardCharsets.UTF_8))
-                .contains("--quick", "--only=QUESTION", "--results=DIRECTORY", "--json", "hot-key", "Exit code:");
+                .contains(
+                        "--quick",
+                        "--only=QUESTION",
+                        "--results=DIRECTORY",
+                        "--json",
+                        "--all-peers",
+                        "hot-key",
+                        "Exit code:");
     }
 
     @Test
@@ -57,6 +70,39 @@ class SpeedRunTest {
                 .toList();
 
         assertThat(keys).containsExactlyInAnyOrder(Key.values());
+    }
+
+    @Test
+    void aFailedBenchmarkKeepsTheResultsOfTheOthers(@TempDir Path directory) {
+        List<Question> questions = List.of(
+                new Scripted("first", Set.of(Key.CANCEL_LEAKS), false),
+                new Scripted("second", Set.of(Key.PERMITS_BYTES), true),
+                new Scripted("third", Set.of(Key.RENEW_LATE), false));
+
+        try (RedisServer redis = RedisServer.start()) {
+            Bench bench = new Bench(SpeedPlan.QUICK, redis.uri(), directory, step -> {});
+            SpeedReport report = SpeedRun.ask(questions, bench, new Machine("", 2, 0), "Redis 0");
+
+            assertThat(report.failures())
+                    .containsExactly("The benchmark 'second' failed: java.lang.IllegalStateException: broken");
+        }
+        assertThat(directory.resolve("ratios.json")).hasContent("{\"renew_late\":1.235,\"cancel_leaks\":1.235}");
+        assertThat(directory.resolve("results.md")).content().contains("**Not measured.** The benchmark 'second'");
+    }
+
+    private record Scripted(String name, Set<Key> keys, boolean fails) implements Question {
+        @Override
+        public String title() {
+            return name;
+        }
+
+        @Override
+        public QuestionResult answer(Bench bench) {
+            if (fails) {
+                throw new IllegalStateException("broken");
+            }
+            return SpeedReportTest.answered(this);
+        }
     }
 
     private int run(String... args) {

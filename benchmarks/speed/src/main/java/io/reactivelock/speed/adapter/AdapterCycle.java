@@ -1,7 +1,6 @@
 package io.reactivelock.speed.adapter;
 
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.RedisStats;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
@@ -22,7 +21,7 @@ import org.openjdk.jmh.annotations.TearDown;
 @BenchmarkMode(Mode.Throughput)
 public class AdapterCycle {
     private static final int FEW = 512;
-    private static final int MANY = 64 * 128;
+    private static final int MANY = 64 * 48;
 
     /** The API to measure. */
     @Param
@@ -32,12 +31,9 @@ public class AdapterCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private Cycles cycles;
 
-    /** Opens the client on an empty server. */
+    /** Opens the client. */
     @Setup
     public void open() {
-        try (RedisStats redis = new RedisStats(Jmh.server())) {
-            redis.flush();
-        }
         cycles = adapter.open(Jmh.server());
     }
 

@@ -1,16 +1,15 @@
 package io.reactivelock.speed.adapter;
 
-import java.util.List;
-import java.util.stream.IntStream;
+import io.reactivelock.speed.harness.LockNames;
 
 /** A client that runs cycles in the usual style of its API. */
 interface Cycles extends AutoCloseable {
     /** More names than cycles in flight, so that concurrent cycles never share a name. */
-    List<String> NAMES = IntStream.range(0, 8_192).mapToObj(i -> "free:" + i).toList();
+    LockNames NAMES = new LockNames(8_192);
 
     /** Returns the lock name for a cycle. */
     static String name(int cycle) {
-        return NAMES.get(cycle % NAMES.size());
+        return NAMES.of(cycle);
     }
 
     /**

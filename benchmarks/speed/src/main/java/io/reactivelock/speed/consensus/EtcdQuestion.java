@@ -1,18 +1,22 @@
 package io.reactivelock.speed.consensus;
 
+import static io.reactivelock.speed.consensus.EtcdSubject.BARE;
+import static io.reactivelock.speed.consensus.EtcdSubject.LOCK_API;
+import static io.reactivelock.speed.consensus.EtcdSubject.REACTIVE_LOCK;
+
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
-import io.reactivelock.speed.harness.Ratios;
 import io.reactivelock.testservers.EtcdServer;
 import java.util.List;
 import java.util.Set;
 
 /** Measures {@link EtcdSubject} on one server. */
 public final class EtcdQuestion implements Question {
-    private static final List<Integer> HELD = List.of(1, 1_000, 10_000);
+    /** The share of the plan's hand-offs. It is low because a hand-off of the Lock API takes up to 100 ms. */
+    private static final int HAND_OFF_DIVISOR = 25;
 
     @Override
     public String name() {
@@ -41,21 +45,17 @@ public final class EtcdQuestion implements Question {
         });
         QuestionResult.Builder answer = new QuestionResult.Builder(this);
         // sync writes to disk, as in production
-        try (EtcdServer server = EtcdServer.start("--unsafe-no-fsync=false");
-                LockRace race = new LockRace(bench, "Etcd", List.of(EtcdSubject.values()), server.uri())) {
-            race.addFigures(answer);
-            LockRounds ours = race.of(EtcdSubject.REACTIVE_LOCK);
-            LockRounds bare = race.of(EtcdSubject.BARE);
-            answer.value(Key.ETCD1_VS_BARE, Ratios.medianRatio(ours.one(), bare.one()))
-                    .value(Key.ETCD64_VS_BARE, Ratios.medianRatio(ours.many(), bare.many()))
-                    .value(
-                            Key.ETCD_HANDOFF_P50_VS_LOCK_API,
-                            race.handOffRatio(EtcdSubject.REACTIVE_LOCK, EtcdSubject.LOCK_API));
+        try (EtcdServer server = EtcdServer.start("--unsafe-no-fsync=false")) {
+            int handOffs = bench.plan().handOffs() / HAND_OFF_DIVISOR;
+            LockRace race =
+                    LockRace.run(bench, EtcdCycle.class, List.of(EtcdSubject.values()), server.uri(), handOffs, answer);
+            answer.note("The server is " + server.description() + ". It waits for its disk.")
+                    .value(Key.ETCD1_VS_BARE, race.one().ratio(REACTIVE_LOCK, BARE))
+                    .value(Key.ETCD64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE))
+                    .value(Key.ETCD_HANDOFF_P50_VS_LOCK_API, race.handOffs().ratio(REACTIVE_LOCK, LOCK_API, 50));
         }
-        for (int leases : HELD) {
-            bench.progress().accept("Etcd-held-" + leases);
-            RenewalCost.inEtcd(leases).addFigures(answer, EtcdSubject.REACTIVE_LOCK);
-        }
+        bench.progress().accept("Etcd-held");
+        RenewalCost.ofEachSize(RenewalCost::inEtcd).forEach(cost -> cost.addFigures(answer, REACTIVE_LOCK));
         return answer.build();
     }
 }

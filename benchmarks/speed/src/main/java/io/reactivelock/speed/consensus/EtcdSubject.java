@@ -6,7 +6,7 @@ import io.reactivelock.speed.subject.ReactiveLock;
 import io.reactivelock.speed.subject.Subject;
 
 /** The lock implementations measured on etcd. */
-enum EtcdSubject implements ConsensusSubject {
+public enum EtcdSubject implements ConsensusSubject {
     /** The baseline: writes a key if it is absent, then deletes it, all under one lease. No waiting or renewal. */
     BARE("bare requests") {
         @Override

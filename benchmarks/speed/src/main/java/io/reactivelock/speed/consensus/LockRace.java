@@ -1,58 +1,46 @@
 package io.reactivelock.speed.consensus;
 
+import io.reactivelock.speed.handoff.HandOffRace;
 import io.reactivelock.speed.harness.Bench;
+import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.QuestionResult;
-import io.reactivelock.speed.harness.Ratios;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
+import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.Workload;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
-/** A comparison of subjects on one server. The subjects take turns, and each turn reverses their order. */
-final class LockRace implements AutoCloseable {
-    private static final int TURNS = 8;
-    private static final int FEW = 300;
-    private static final int MANY = 64 * 50;
-
-    private final Map<ConsensusSubject, LockRounds> all = new LinkedHashMap<>();
-
-    LockRace(Bench bench, String name, List<? extends ConsensusSubject> subjects, String server) {
-        subjects.forEach(subject -> all.put(subject, new LockRounds(subject, server)));
-        List<LockRounds> order = new ArrayList<>(all.values());
-        for (int turn = 0; turn <= TURNS; turn++) {
-            bench.progress().accept(name + "-" + turn);
-            boolean counts = turn > 0;
-            order.forEach(rounds -> rounds.play(FEW, MANY, counts));
-            Collections.reverse(order);
+/**
+ * A comparison of subjects on one server.
+ *
+ * @param one the free cycle, one at a time
+ * @param many the free cycle with 64 in flight
+ * @param handOffs the hand-offs of the subjects that can wait
+ */
+record LockRace(Scores one, Scores many, HandOffRace handOffs) {
+    /** Measures the subjects, with the given number of hand-offs in a round, and adds their figures to the answer. */
+    static <S extends Enum<S> & ConsensusSubject> LockRace run(
+            Bench bench,
+            Class<? extends ConsensusCycle> benchmark,
+            List<S> subjects,
+            String server,
+            int handOffs,
+            QuestionResult.Builder answer) {
+        Workload lone = new Workload("inFlight1", server, subjects, 3);
+        Workload concurrent = new Workload("inFlight64", server, subjects, 3);
+        Map<Workload, Scores> scores = Jmh.run(bench, benchmark, "subject", lone, concurrent);
+        List<S> waiting = subjects.stream().filter(subject -> subject.waits()).toList();
+        LockRace race = new LockRace(
+                lone.in(scores),
+                concurrent.in(scores),
+                HandOffRace.run(bench, waiting, subject -> subject.open(server), handOffs));
+        for (S subject : subjects) {
+            answer.figure("1 in flight", "cycles/s", subject.title(), race.one.of(subject))
+                    .figure("64 in flight", "cycles/s", subject.title(), race.many.of(subject));
         }
-    }
-
-    LockRounds of(ConsensusSubject subject) {
-        return Objects.requireNonNull(all.get(subject));
-    }
-
-    void addFigures(QuestionResult.Builder answer) {
-        all.forEach((subject, rounds) -> {
-            answer.figure("1 in flight", "cycles/s", subject.title(), Ratios.median(rounds.one()))
-                    .figure("64 in flight", "cycles/s", subject.title(), Ratios.median(rounds.many()));
-            rounds.handOffs()
-                    .ifPresent(handOffs -> answer.figure(
-                                    "hand-off, p50", "microseconds", subject.title(), handOffs.micros(50))
-                            .figure("hand-off, p99", "microseconds", subject.title(), handOffs.micros(99)));
-        });
-    }
-
-    /** Returns the ratio of two subjects' median hand-off latencies. */
-    double handOffRatio(ConsensusSubject one, ConsensusSubject other) {
-        return Ratios.ratio(
-                of(one).handOffs().orElseThrow().micros(50),
-                of(other).handOffs().orElseThrow().micros(50));
-    }
-
-    @Override
-    public void close() {
-        all.values().forEach(LockRounds::close);
+        for (S subject : waiting) {
+            answer.figure("hand-off, p50", "microseconds", subject.title(), race.handOffs.micros(subject, 50))
+                    .figure("hand-off, p99", "microseconds", subject.title(), race.handOffs.micros(subject, 99));
+        }
+        return race;
     }
 }

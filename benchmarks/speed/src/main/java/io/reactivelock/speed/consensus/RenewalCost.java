@@ -10,12 +10,18 @@ import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.ZooKeeperMember;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.ref.Reference;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.DoubleSupplier;
+import java.util.function.IntFunction;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * The server load caused by one client that holds and renews locks.
@@ -30,6 +36,15 @@ record RenewalCost(int locks, double requests, double processor) {
 
     private static final String RECEIVED_BY_ETCD = "grpc_server_msg_received_total";
     private static final String RECEIVED_BY_ZOOKEEPER = "zk_packets_received";
+
+    /** Measures 1, 1,000 and 10,000 locks at the same time. Each has its own server, which is nearly idle. */
+    static List<RenewalCost> ofEachSize(IntFunction<RenewalCost> measure) {
+        return Objects.requireNonNull(Flux.just(1, 1_000, 10_000)
+                .flatMapSequential(
+                        locks -> Mono.fromCallable(() -> measure.apply(locks)).subscribeOn(Schedulers.boundedElastic()))
+                .collectList()
+                .block());
+    }
 
     static RenewalCost inEtcd(int locks) {
         try (EtcdServer server = EtcdServer.start()) {
@@ -52,8 +67,12 @@ record RenewalCost(int locks, double requests, double processor) {
     }
 
     private static RenewalCost measure(int locks, MeasuredLock client, long server, DoubleSupplier received) {
+        List<MeasuredLock.HeldLock> held = new ArrayList<>();
         try (client) {
-            Flux.range(0, locks).flatMap(i -> client.acquire("held:" + i), 64).blockLast();
+            Flux.range(0, locks)
+                    .flatMap(i -> client.acquire("held:" + i), 64)
+                    .doOnNext(held::add)
+                    .blockLast();
             // wait one interval, so that renewals are in their steady state
             Mono.delay(WATCHED).block();
             double receivedBefore = received.getAsDouble();
@@ -63,6 +82,8 @@ record RenewalCost(int locks, double requests, double processor) {
                     locks,
                     (received.getAsDouble() - receivedBefore) / WATCHED.toSeconds(),
                     100.0 * busy(server).minus(busyBefore).toMillis() / WATCHED.toMillis());
+        } finally {
+            Reference.reachabilityFence(held); // a lease that the garbage collector finds is not renewed
         }
     }
 

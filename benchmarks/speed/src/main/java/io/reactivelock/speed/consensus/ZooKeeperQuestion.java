@@ -1,18 +1,23 @@
 package io.reactivelock.speed.consensus;
 
+import static io.reactivelock.speed.consensus.ZooKeeperSubject.BARE;
+import static io.reactivelock.speed.consensus.ZooKeeperSubject.CURATOR;
+import static io.reactivelock.speed.consensus.ZooKeeperSubject.REACTIVE_LOCK;
+
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
-import io.reactivelock.speed.harness.Ratios;
 import io.reactivelock.testservers.ZooKeeperMember;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.zookeeper.Version;
 
 /** Measures {@link ZooKeeperSubject} on one server. */
 public final class ZooKeeperQuestion implements Question {
-    private static final List<Integer> HELD = List.of(1, 1_000, 10_000);
+    /** The share of the plan's hand-offs. */
+    private static final int HAND_OFF_DIVISOR = 4;
 
     @Override
     public String name() {
@@ -26,7 +31,12 @@ public final class ZooKeeperQuestion implements Question {
 
     @Override
     public Set<Key> keys() {
-        return Set.of(Key.ZOOKEEPER1_VS_BARE, Key.ZOOKEEPER64_VS_BARE, Key.ZOOKEEPER_HANDOFF_P50_VS_CURATOR);
+        return Set.of(
+                Key.ZOOKEEPER1_VS_BARE,
+                Key.ZOOKEEPER64_VS_BARE,
+                Key.ZOOKEEPER1_VS_CURATOR,
+                Key.ZOOKEEPER64_VS_CURATOR,
+                Key.ZOOKEEPER_HANDOFF_P50_VS_CURATOR);
     }
 
     @Override
@@ -37,23 +47,22 @@ public final class ZooKeeperQuestion implements Question {
     @Override
     public QuestionResult answer(Bench bench) {
         QuestionResult.Builder answer = new QuestionResult.Builder(this);
-        try (ZooKeeperMember server = ZooKeeperMember.start(1, i -> Map.of()).get(0);
-                LockRace race = new LockRace(
-                        bench, "ZooKeeper", List.of(ZooKeeperSubject.values()), "127.0.0.1:" + server.port())) {
-            race.addFigures(answer);
-            LockRounds ours = race.of(ZooKeeperSubject.REACTIVE_LOCK);
-            LockRounds bare = race.of(ZooKeeperSubject.BARE);
-            answer.value(Key.ZOOKEEPER1_VS_BARE, Ratios.medianRatio(ours.one(), bare.one()))
-                    .value(Key.ZOOKEEPER64_VS_BARE, Ratios.medianRatio(ours.many(), bare.many()))
-                    .value(
-                            Key.ZOOKEEPER_HANDOFF_P50_VS_CURATOR,
-                            race.handOffRatio(ZooKeeperSubject.REACTIVE_LOCK, ZooKeeperSubject.CURATOR));
+        try (ZooKeeperMember server = ZooKeeperMember.start(1, i -> Map.of()).get(0)) {
+            int handOffs = bench.plan().handOffs() / HAND_OFF_DIVISOR;
+            String address = "127.0.0.1:" + server.port();
+            LockRace race = LockRace.run(
+                    bench, ZooKeeperCycle.class, List.of(ZooKeeperSubject.values()), address, handOffs, answer);
+            answer.value(Key.ZOOKEEPER1_VS_BARE, race.one().ratio(REACTIVE_LOCK, BARE))
+                    .value(Key.ZOOKEEPER64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE))
+                    .value(Key.ZOOKEEPER1_VS_CURATOR, race.one().ratio(REACTIVE_LOCK, CURATOR))
+                    .value(Key.ZOOKEEPER64_VS_CURATOR, race.many().ratio(REACTIVE_LOCK, CURATOR))
+                    .value(Key.ZOOKEEPER_HANDOFF_P50_VS_CURATOR, race.handOffs().ratio(REACTIVE_LOCK, CURATOR, 50));
         }
-        for (int leases : HELD) {
-            bench.progress().accept("ZooKeeper-held-" + leases);
-            RenewalCost.inZooKeeper(leases).addFigures(answer, ZooKeeperSubject.REACTIVE_LOCK);
-        }
-        return answer.note("The server writes its transaction log without waiting for the disk.")
+        bench.progress().accept("ZooKeeper-held");
+        RenewalCost.ofEachSize(RenewalCost::inZooKeeper).forEach(cost -> cost.addFigures(answer, REACTIVE_LOCK));
+        return answer.note("The server is ZooKeeper " + Version.getVersion().replaceFirst("-.*", "") + ".")
+                .note(
+                        "It writes its transaction log without waiting for the disk, and its JVM uses only the C1 compiler.")
                 .build();
     }
 }

@@ -13,7 +13,7 @@ import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryOneTime;
 
 /** The lock implementations measured on ZooKeeper. */
-enum ZooKeeperSubject implements ConsensusSubject {
+public enum ZooKeeperSubject implements ConsensusSubject {
     /** The baseline: creates an ephemeral node, then deletes it. No waiting or token. */
     BARE("bare requests") {
         @Override

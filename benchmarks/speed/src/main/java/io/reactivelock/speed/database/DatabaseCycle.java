@@ -1,6 +1,7 @@
 package io.reactivelock.speed.database;
 
 import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.LockNames;
 import io.reactivelock.speed.subject.MeasuredLock;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -14,7 +15,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import reactor.core.publisher.Flux;
 
 /**
- * A benchmark that acquires and releases uncontended locks, rotating through 1,024 names. One operation is one cycle.
+ * A benchmark that acquires and releases uncontended locks, each on another name. One operation is one cycle.
  *
  * <p>Run with {@code benchmarks/speed/run --only database}.
  */
@@ -24,6 +25,8 @@ public class DatabaseCycle {
     private static final int FEW = 128;
     private static final int MANY = 512;
     private static final int NAMES = 1_024;
+
+    private final LockNames names = new LockNames(NAMES);
 
     /** The lock implementation to measure. */
     @Param
@@ -60,8 +63,6 @@ public class DatabaseCycle {
     }
 
     private void run(int count, int inFlight) {
-        Flux.range(0, count)
-                .flatMap(i -> client.cycle("free:" + i % NAMES), inFlight)
-                .blockLast();
+        Flux.range(0, count).flatMap(i -> client.cycle(names.of(i)), inFlight).blockLast();
     }
 }

@@ -5,7 +5,7 @@ import static io.reactivelock.speed.database.DatabaseLock.REACTIVE_LOCK;
 import static io.reactivelock.speed.database.DatabaseLock.SHEDLOCK_R2DBC;
 import static io.reactivelock.speed.database.DatabaseLock.SPRING_INTEGRATION;
 
-import io.reactivelock.speed.handoff.HandOffs;
+import io.reactivelock.speed.handoff.HandOffRace;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.CpuProfiler;
 import io.reactivelock.speed.harness.Jmh;
@@ -14,18 +14,24 @@ import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Ratios;
 import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.testservers.PostgresServer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
- * The question that runs {@link DatabaseCycle}, {@link HandOffs} and {@link Purchases} on its own PostgreSQL server.
+ * The question that runs {@link DatabaseCycle}, {@link HandOffRace} and {@link Purchases} on its own PostgreSQL server.
  */
 public final class DatabaseQuestion implements Question {
-    /** Kept low because a hand-off to a polling waiter takes 50 ms on average. */
-    private static final int HAND_OFFS = 200;
+    /** The share of the plan's hand-offs. It is low because a hand-off to a polling waiter takes up to 100 ms. */
+    private static final int HAND_OFF_DIVISOR = 50;
 
-    private static final int PURCHASES_OF_A_TURN = 200;
+    /** The purchases of a turn, as a share of the plan's hand-offs. */
+    private static final int PURCHASE_DIVISOR = 20;
+
+    private static final int WARM_UP_TURNS = 50;
     private static final int TURNS = 10;
 
     @Override
@@ -60,8 +66,13 @@ public final class DatabaseQuestion implements Question {
     public QuestionResult answer(Bench bench) {
         try (PostgresServer postgres = PostgresServer.start()) {
             QuestionResult.Builder answer = new QuestionResult.Builder(this);
-            Scores one = cycles(bench, postgres, "inFlight1", "1 in flight", answer);
-            Scores eight = cycles(bench, postgres, "inFlight8", "8 in flight", answer);
+            Workload lone = new Workload("inFlight1", postgres.r2dbcUrl(), List.of(DatabaseLock.values()), 4);
+            Workload concurrent = new Workload("inFlight8", postgres.r2dbcUrl(), List.of(DatabaseLock.values()), 4);
+            Map<Workload, Scores> scores = Jmh.run(bench, DatabaseCycle.class, "lock", lone, concurrent);
+            Scores one = lone.in(scores);
+            Scores eight = concurrent.in(scores);
+            cycles(one, "1 in flight", answer);
+            cycles(eight, "8 in flight", answer);
             handOffs(bench, postgres, answer);
             purchases(bench, postgres, answer);
             return answer.note("The server is " + postgres.description() + ", with `fsync=off`.")
@@ -75,35 +86,23 @@ public final class DatabaseQuestion implements Question {
         }
     }
 
-    private static Scores cycles(
-            Bench bench, PostgresServer postgres, String method, String metric, QuestionResult.Builder answer) {
-        Scores scores = Jmh.run(
-                bench, DatabaseCycle.class, method, postgres.r2dbcUrl(), "lock", List.of(DatabaseLock.values()));
+    private static void cycles(Scores scores, String metric, QuestionResult.Builder answer) {
         for (DatabaseLock lock : DatabaseLock.values()) {
             answer.figure(metric, "cycles/s", lock.title(), scores.of(lock))
                     .figure("client CPU, " + metric, "µs CPU/cycle", lock.title(), scores.of(lock, CpuProfiler.CLIENT))
                     .figure("server CPU, " + metric, "µs CPU/cycle", lock.title(), scores.of(lock, CpuProfiler.SERVER));
         }
-        return scores;
     }
 
     private static void handOffs(Bench bench, PostgresServer postgres, QuestionResult.Builder answer) {
-        double ours = handOff(bench, postgres, REACTIVE_LOCK, answer);
-        double polled = handOff(bench, postgres, SPRING_INTEGRATION, answer);
-        answer.value(Key.DATABASE_HANDOFF_VS_POLL, Ratios.ratio(ours, polled));
-    }
-
-    private static double handOff(
-            Bench bench, PostgresServer postgres, DatabaseLock lock, QuestionResult.Builder answer) {
-        bench.progress().accept("HandOffs-" + lock);
-        try (HandOffs handOffs = new HandOffs("handed:" + lock, () -> lock.open(postgres.r2dbcUrl()))) {
-            handOffs.time(HAND_OFFS / 4);
-            handOffs.forget();
-            handOffs.time(HAND_OFFS);
-            double p50 = handOffs.micros(50);
-            answer.figure("hand-off, p50", "microseconds", lock.title(), p50);
-            return p50;
-        }
+        List<DatabaseLock> locks = List.of(REACTIVE_LOCK, SPRING_INTEGRATION);
+        HandOffRace race = HandOffRace.run(
+                bench,
+                locks,
+                lock -> lock.open(postgres.r2dbcUrl()),
+                bench.plan().handOffs() / HAND_OFF_DIVISOR);
+        locks.forEach(lock -> answer.figure("hand-off, p50", "microseconds", lock.title(), race.micros(lock, 50)));
+        answer.value(Key.DATABASE_HANDOFF_VS_POLL, race.ratio(REACTIVE_LOCK, SPRING_INTEGRATION, 50));
     }
 
     private static void purchases(Bench bench, PostgresServer postgres, QuestionResult.Builder answer) {
@@ -111,16 +110,21 @@ public final class DatabaseQuestion implements Question {
         try (Purchases one = Purchases.inOneDatabase(postgres.r2dbcUrl());
                 Purchases two = Purchases.inRedisAndPostgres(bench.redis(), postgres.r2dbcUrl())) {
             List<Purchases> both = List.of(one, two);
-            both.forEach(purchases -> {
-                purchases.time(TURNS * PURCHASES_OF_A_TURN / 2);
-                purchases.forget();
-            });
-            for (int turn = 0; turn < TURNS; turn++) {
-                both.forEach(purchases -> purchases.time(PURCHASES_OF_A_TURN));
+            int perTurn = Math.max(1, bench.plan().handOffs() / PURCHASE_DIVISOR);
+            both.forEach(purchases -> purchases.time(WARM_UP_TURNS * perTurn));
+            List<Double> inOne = new ArrayList<>();
+            List<Double> inTwo = new ArrayList<>();
+            for (int round = 0; round < bench.plan().rounds(); round++) {
+                both.forEach(Purchases::forget);
+                for (int turn = 0; turn < TURNS; turn++) {
+                    both.forEach(purchases -> purchases.time(perTurn));
+                }
+                inOne.add(one.micros());
+                inTwo.add(two.micros());
             }
-            answer.figure("lock and fenced write, p50", "microseconds", "lock in PostgreSQL", one.micros())
-                    .figure("lock and fenced write, p50", "microseconds", "lock in Redis", two.micros())
-                    .value(Key.DATABASE_PURCHASE_VS_REDIS, Ratios.ratio(one.micros(), two.micros()));
+            answer.figure("lock and fenced write, p50", "microseconds", "lock in PostgreSQL", Ratios.median(inOne))
+                    .figure("lock and fenced write, p50", "microseconds", "lock in Redis", Ratios.median(inTwo))
+                    .value(Key.DATABASE_PURCHASE_VS_REDIS, Ratios.medianRatio(inOne, inTwo));
         }
     }
 }

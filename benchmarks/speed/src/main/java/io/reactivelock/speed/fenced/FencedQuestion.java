@@ -1,17 +1,41 @@
 package io.reactivelock.speed.fenced;
 
+import static io.reactivelock.speed.fenced.WriteForm.FENCED;
+import static io.reactivelock.speed.fenced.WriteForm.PLAIN;
+import static io.reactivelock.speed.fenced.WriteForm.ROW_FENCED;
+import static io.reactivelock.speed.fenced.WriteForm.VERTX_FENCED;
+import static io.reactivelock.speed.fenced.WriteForm.VERTX_PLAIN;
+import static io.reactivelock.speed.fenced.WriteForm.VERTX_ROW_FENCED;
+
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.testservers.PostgresServer;
+import io.reactivelock.testservers.TcpProxy;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
-/** The question that runs {@link FencedWrite} on its own PostgreSQL server. */
+/** The question that runs {@link FencedWrite} on its own PostgreSQL servers: plain, with fsync, and behind a delay. */
 public final class FencedQuestion implements Question {
+    private static final Duration DELAY = Duration.ofMillis(1);
+    private static final List<WriteForm> ALL = List.of(WriteForm.values());
+
+    /** A row of the table, with the key for fenced against plain writes over R2DBC. */
+    private record Row(String metric, Workload workload, Key key) {
+        void addTo(QuestionResult.Builder answer, Scores scores) {
+            ALL.stream()
+                    .filter(form -> workload.subjects().contains(form))
+                    .forEach(form -> answer.figure(metric, "writes/s", form.title(), scores.of(form)));
+            answer.value(key, scores.ratio(FENCED, PLAIN));
+        }
+    }
+
     @Override
     public String name() {
         return "fenced";
@@ -27,6 +51,11 @@ public final class FencedQuestion implements Question {
         return Set.of(
                 Key.FENCED_VS_PLAIN_1,
                 Key.FENCED_VS_PLAIN_8,
+                Key.FENCED_FSYNC_VS_PLAIN_1,
+                Key.FENCED_FSYNC_VS_PLAIN_8,
+                Key.FENCED_DELAYED_VS_PLAIN_1,
+                Key.FENCED_DELAYED_VS_PLAIN_8,
+                Key.FENCED_DELAYED_ROUND_TRIP,
                 Key.VERTX_FENCED_VS_PLAIN_1,
                 Key.VERTX_FENCED_VS_PLAIN_8,
                 Key.ROW_FENCED_VS_PLAIN_1,
@@ -37,34 +66,55 @@ public final class FencedQuestion implements Question {
 
     @Override
     public QuestionResult answer(Bench bench) {
-        try (PostgresServer postgres = PostgresServer.start()) {
-            Scores one = run(bench, postgres, "connections1");
-            Scores eight = run(bench, postgres, "connections8");
+        try (PostgresServer fast = PostgresServer.start();
+                PostgresServer durable = PostgresServer.start(Map.of("fsync", "on"));
+                TcpProxy network = TcpProxy.to(fast.host(), fast.port())) {
+            Accounts.create(fast.r2dbcUrl());
+            Accounts.create(durable.r2dbcUrl());
+            network.delayReplies(DELAY);
+            String delayed = fast.r2dbcUrl().replace(":" + fast.port() + "/", ":" + network.port() + "/");
             QuestionResult.Builder answer = new QuestionResult.Builder(this);
-            for (WriteForm form : WriteForm.values()) {
-                answer.figure("1 connection", "writes/s", form.title(), one.of(form));
-            }
-            for (WriteForm form : WriteForm.values()) {
-                answer.figure("8 connections", "writes/s", form.title(), eight.of(form));
-            }
-            return answer.note("The server is " + postgres.description() + ", with `fsync=off`.")
-                    .value(Key.FENCED_VS_PLAIN_1, one.ratio(WriteForm.FENCED, WriteForm.PLAIN))
-                    .value(Key.FENCED_VS_PLAIN_8, eight.ratio(WriteForm.FENCED, WriteForm.PLAIN))
-                    .value(Key.VERTX_FENCED_VS_PLAIN_1, one.ratio(WriteForm.VERTX_FENCED, WriteForm.VERTX_PLAIN))
-                    .value(Key.VERTX_FENCED_VS_PLAIN_8, eight.ratio(WriteForm.VERTX_FENCED, WriteForm.VERTX_PLAIN))
-                    .value(Key.ROW_FENCED_VS_PLAIN_1, one.ratio(WriteForm.ROW_FENCED, WriteForm.PLAIN))
-                    .value(Key.ROW_FENCED_VS_PLAIN_8, eight.ratio(WriteForm.ROW_FENCED, WriteForm.PLAIN))
-                    .value(
-                            Key.VERTX_ROW_FENCED_VS_PLAIN_1,
-                            one.ratio(WriteForm.VERTX_ROW_FENCED, WriteForm.VERTX_PLAIN))
-                    .value(
-                            Key.VERTX_ROW_FENCED_VS_PLAIN_8,
-                            eight.ratio(WriteForm.VERTX_ROW_FENCED, WriteForm.VERTX_PLAIN))
+            roundTrips(fast.r2dbcUrl(), delayed, answer);
+            writes(bench, fast.r2dbcUrl(), durable.r2dbcUrl(), delayed, answer);
+            return answer.note("The server is " + fast.description() + ", with `fsync=off` unless noted.")
+                    .note("A proxy delays each reply by " + DELAY.toMillis() + " ms in the rows with a delay.")
                     .build();
         }
     }
 
-    private static Scores run(Bench bench, PostgresServer postgres, String method) {
-        return Jmh.run(bench, FencedWrite.class, method, postgres.r2dbcUrl(), "form", List.of(WriteForm.values()));
+    private static void roundTrips(String direct, String delayed, QuestionResult.Builder answer) {
+        double millis = RoundTrip.millis(delayed);
+        answer.figure("round trip", "milliseconds", PLAIN.title(), RoundTrip.millis(direct))
+                .figure("round trip, delay", "milliseconds", PLAIN.title(), millis)
+                .value(Key.FENCED_DELAYED_ROUND_TRIP, millis);
+    }
+
+    private static void writes(
+            Bench bench, String fast, String durable, String delayed, QuestionResult.Builder answer) {
+        Workload one = new Workload("connections1", fast, ALL, 3);
+        Workload eight = new Workload("connections8", fast, ALL, 4);
+        List<Row> rows = List.of(
+                new Row("1 connection", one, Key.FENCED_VS_PLAIN_1),
+                new Row("8 connections", eight, Key.FENCED_VS_PLAIN_8),
+                new Row("1 connection, fsync", slow("connections1Fsync", durable), Key.FENCED_FSYNC_VS_PLAIN_1),
+                new Row("8 connections, fsync", slow("connections8Fsync", durable), Key.FENCED_FSYNC_VS_PLAIN_8),
+                new Row("1 connection, delay", slow("connections1Delayed", delayed), Key.FENCED_DELAYED_VS_PLAIN_1),
+                new Row("8 connections, delay", slow("connections8Delayed", delayed), Key.FENCED_DELAYED_VS_PLAIN_8));
+        Map<Workload, Scores> scores = Jmh.run(
+                bench,
+                FencedWrite.class,
+                "form",
+                rows.stream().map(Row::workload).toArray(Workload[]::new));
+        rows.forEach(row -> row.addTo(answer, row.workload().in(scores)));
+        answer.value(Key.VERTX_FENCED_VS_PLAIN_1, one.in(scores).ratio(VERTX_FENCED, VERTX_PLAIN))
+                .value(Key.VERTX_FENCED_VS_PLAIN_8, eight.in(scores).ratio(VERTX_FENCED, VERTX_PLAIN))
+                .value(Key.ROW_FENCED_VS_PLAIN_1, one.in(scores).ratio(ROW_FENCED, PLAIN))
+                .value(Key.ROW_FENCED_VS_PLAIN_8, eight.in(scores).ratio(ROW_FENCED, PLAIN))
+                .value(Key.VERTX_ROW_FENCED_VS_PLAIN_1, one.in(scores).ratio(VERTX_ROW_FENCED, VERTX_PLAIN))
+                .value(Key.VERTX_ROW_FENCED_VS_PLAIN_8, eight.in(scores).ratio(VERTX_ROW_FENCED, VERTX_PLAIN));
+    }
+
+    private static Workload slow(String method, String server) {
+        return new Workload(method, server, List.of(PLAIN, FENCED), 1);
     }
 }

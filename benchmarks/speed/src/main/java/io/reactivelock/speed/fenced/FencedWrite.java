@@ -1,10 +1,6 @@
 package io.reactivelock.speed.fenced;
 
 import io.r2dbc.pool.ConnectionPool;
-import io.r2dbc.pool.ConnectionPoolConfiguration;
-import io.r2dbc.spi.Connection;
-import io.r2dbc.spi.ConnectionFactories;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.speed.harness.Jmh;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -15,8 +11,6 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 
 /**
  * A benchmark that updates rows by primary key, one statement per row. Each row is a separate resource whose fence has
@@ -28,8 +22,8 @@ import reactor.core.publisher.Mono;
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
 public class FencedWrite {
-    private static final int FEW = 512;
-    private static final int MANY = 2_048;
+    private static final int FEW = 128;
+    private static final int MANY = 1_000;
 
     /** How rows are written. */
     @Param
@@ -42,36 +36,11 @@ public class FencedWrite {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private WriteForm.Writes writes;
 
-    /** Recreates and fills the tables. */
+    /** Opens the connections. The {@link Accounts} must exist. */
     @Setup
     public void open() {
-        pool = new ConnectionPool(ConnectionPoolConfiguration.builder(ConnectionFactories.get(Jmh.server()))
-                .initialSize(8)
-                .maxSize(8)
-                .build());
-        R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
-        guard.createSchema()
-                .then(execute("DROP TABLE IF EXISTS account"))
-                .then(execute("CREATE TABLE account (id int PRIMARY KEY, amount bigint NOT NULL)"))
-                .then(execute(
-                        "INSERT INTO account SELECT id, 0 FROM generate_series(0, " + (WriteForm.ROWS - 1) + ") AS id"))
-                .thenMany(Flux.range(0, WriteForm.ROWS)
-                        .concatMap(row -> guard.advance(WriteForm.resource(row), WriteForm.TOKEN)))
-                .then(guard.fenceRows(WriteForm.IN_ROWS))
-                .then(execute("UPDATE account SET fence = " + WriteForm.TOKEN.value() + ", fence_holder = '"
-                        + WriteForm.TOKEN.holder() + "'"))
-                .then(execute("VACUUM ANALYZE"))
-                .block();
+        pool = Accounts.pool(Jmh.server());
         writes = form.open(pool, Jmh.server());
-    }
-
-    private Mono<Void> execute(String sql) {
-        return Mono.usingWhen(
-                pool.create(),
-                connection -> Mono.from(connection.createStatement(sql).execute())
-                        .flatMap(result -> Mono.from(result.getRowsUpdated()))
-                        .then(),
-                Connection::close);
     }
 
     /** Closes the connections. */
@@ -93,5 +62,33 @@ public class FencedWrite {
     @OperationsPerInvocation(MANY)
     public void connections8() {
         writes.run(MANY, 8);
+    }
+
+    /** Runs {@link #connections1} on the server with {@code fsync}. */
+    @Benchmark
+    @OperationsPerInvocation(FEW)
+    public void connections1Fsync() {
+        connections1();
+    }
+
+    /** Runs {@link #connections8} on the server with {@code fsync}. */
+    @Benchmark
+    @OperationsPerInvocation(MANY)
+    public void connections8Fsync() {
+        connections8();
+    }
+
+    /** Runs {@link #connections1} through the proxy. */
+    @Benchmark
+    @OperationsPerInvocation(FEW)
+    public void connections1Delayed() {
+        connections1();
+    }
+
+    /** Runs {@link #connections8} through the proxy. */
+    @Benchmark
+    @OperationsPerInvocation(MANY)
+    public void connections8Delayed() {
+        connections8();
     }
 }

@@ -1,11 +1,9 @@
 package io.reactivelock.speed.freecycle;
 
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.RedisStats;
+import io.reactivelock.speed.harness.LockNames;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.Subject;
-import java.util.List;
-import java.util.stream.IntStream;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
@@ -28,14 +26,10 @@ import reactor.core.publisher.Flux;
 public class FreeCycle {
     private static final int NAMES = 8_192;
     private static final int FEW = 512;
-    private static final int MANY = 64 * 128;
-    private static final int VERY_MANY = 1_024 * 24;
+    private static final int MANY = 64 * 48;
+    private static final int VERY_MANY = 1_024 * 8;
 
-    /** A count instead of a duration, so that the code is JIT-compiled even on a busy machine. */
-    private static final int WARM_UP = 40_000;
-
-    private final List<String> names =
-            IntStream.range(0, NAMES).mapToObj(i -> "free:" + i).toList();
+    private final LockNames names = new LockNames(NAMES);
 
     /** The lock implementation to measure. */
     @Param
@@ -45,14 +39,10 @@ public class FreeCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MeasuredLock locks;
 
-    /** Opens the subject on an empty server and warms it up. */
+    /** Opens the subject. */
     @Setup
     public void open() {
-        try (RedisStats redis = new RedisStats(Jmh.server())) {
-            redis.flush();
-        }
         locks = subject.open(Jmh.server());
-        cycle(WARM_UP, 64);
     }
 
     /** Closes the subject. */
@@ -83,8 +73,6 @@ public class FreeCycle {
     }
 
     private void cycle(int cycles, int inFlight) {
-        Flux.range(0, cycles)
-                .flatMap(i -> locks.cycle(names.get(i % NAMES)), inFlight)
-                .blockLast();
+        Flux.range(0, cycles).flatMap(i -> locks.cycle(names.of(i)), inFlight).blockLast();
     }
 }

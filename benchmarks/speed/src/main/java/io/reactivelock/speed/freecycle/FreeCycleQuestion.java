@@ -14,8 +14,10 @@ import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.subject.Subject;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** The question that runs {@link FreeCycle}. */
@@ -54,9 +56,13 @@ public final class FreeCycleQuestion implements Question {
     public QuestionResult answer(Bench bench) {
         List<Subject> all = bench.plan().subjects(NEEDED, List.of(REDISSON_FAIR, SPRING_INTEGRATION, SHEDLOCK));
         List<Subject> reactive = bench.plan().subjects(NEEDED, List.of(REDISSON_FAIR));
-        Scores one = run(bench, "inFlight1", all);
-        Scores many = run(bench, "inFlight64", all);
-        Scores veryMany = run(bench, "inFlight1024", reactive);
+        Workload lone = new Workload("inFlight1", bench.redis(), all, 4);
+        Workload concurrent = new Workload("inFlight64", bench.redis(), all, 1);
+        Workload crowded = new Workload("inFlight1024", bench.redis(), reactive, 1);
+        Map<Workload, Scores> scores = Jmh.run(bench, FreeCycle.class, "subject", lone, concurrent, crowded);
+        Scores one = lone.in(scores);
+        Scores many = concurrent.in(scores);
+        Scores veryMany = crowded.in(scores);
 
         QuestionResult.Builder answer = new QuestionResult.Builder(this);
         answer.figures("1 in flight", "cycles/s", all, one::of)
@@ -95,9 +101,5 @@ public final class FreeCycleQuestion implements Question {
                         "µs CPU/cycle",
                         subjects,
                         subject -> scores.of(subject, CpuProfiler.SERVER));
-    }
-
-    private static Scores run(Bench bench, String method, List<Subject> subjects) {
-        return Jmh.run(bench, FreeCycle.class, method, bench.redis(), "subject", subjects);
     }
 }

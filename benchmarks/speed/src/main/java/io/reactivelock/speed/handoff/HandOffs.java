@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -37,6 +38,14 @@ public final class HandOffs implements AutoCloseable {
         this.second = client.get();
     }
 
+    /** Lets both clients compete without pauses, which gives the JIT compiler far more hand-offs than timed ones. */
+    void warmUp(Duration time) {
+        long begun = System.nanoTime();
+        Flux.just(first, second)
+                .flatMap(client -> client.cycle(name).repeat(() -> System.nanoTime() - begun < time.toNanos()))
+                .blockLast();
+    }
+
     /** Hands the lock over the given number of times and records each latency. */
     public void time(int times) {
         HeldLock held = Objects.requireNonNull(first.acquire(name).block());
@@ -62,6 +71,11 @@ public final class HandOffs implements AutoCloseable {
     /** Discards the recorded latencies. */
     public void forget() {
         nanos.reset();
+    }
+
+    /** Returns a copy of the recorded latencies. */
+    Histogram nanos() {
+        return nanos.copy();
     }
 
     /** Returns the hand-off latency at a percentile, in microseconds. */

@@ -16,6 +16,7 @@ public final class Heap {
     private static final Pattern LINE = Pattern.compile("(?m)^ *\\d+: +(\\d+) +\\d+ +(\\S+)");
 
     private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
+    private static final int LOOKS = 10;
     private static final long SETTLED = 64 * 1024;
 
     private Heap() {}
@@ -25,9 +26,9 @@ public final class Heap {
         return Objects.requireNonNull(Flux.interval(Duration.ZERO, BETWEEN_LOOKS)
                 .onBackpressureDrop()
                 .map(tick -> collected())
-                .buffer(2, 1)
-                .takeUntil(pair -> pair.get(0) - pair.get(1) < SETTLED)
-                .map(pair -> pair.get(pair.size() - 1))
+                .buffer(LOOKS, 1)
+                .takeUntil(looks -> looks.get(0) - looks.get(LOOKS - 1) < SETTLED)
+                .map(looks -> looks.get(LOOKS - 1))
                 .blockLast());
     }
 

@@ -1,27 +1,41 @@
 package io.reactivelock.speed.harness;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
-import org.openjdk.jmh.profile.GCProfiler;
-import org.openjdk.jmh.results.RunResult;
-import org.openjdk.jmh.results.format.ResultFormatType;
-import org.openjdk.jmh.runner.Runner;
-import org.openjdk.jmh.runner.RunnerException;
-import org.openjdk.jmh.runner.options.OptionsBuilder;
-import org.openjdk.jmh.runner.options.TimeValue;
+import java.util.Map;
+import java.util.Objects;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
-/** The JMH runner. It measures the subjects of a benchmark back to back, each in its own JVM. */
+/**
+ * The JMH runner. Each subject of a benchmark gets its own JVM, which warms up once and runs all workloads of the
+ * subject. The JVMs take turns of one short JMH iteration, so that a change in the machine's speed affects all alike.
+ */
 public final class Jmh {
-    /** The flags of every benchmark JVM. */
-    public static final List<String> JVM_FLAGS = List.of("-Xms1g", "-Xmx1g", "-XX:+UseG1GC");
-
     /** The system property with the address for {@link #server()}. */
     public static final String SERVER = "reactivelock.benchmarks.server";
 
-    private Jmh() {}
+    /** JMH closes the client within the last iteration, so that iteration does not count. */
+    private static final int CLOSING_TURNS = 1;
+
+    private final Bench bench;
+    private final Class<?> benchmark;
+    private final String parameter;
+    private final List<Workload> workloads;
+    private final Map<Enum<?>, SubjectJvm> jvms = new LinkedHashMap<>();
+    private boolean reversed;
+
+    private Jmh(Bench bench, Class<?> benchmark, String parameter, List<Workload> workloads) {
+        this.bench = bench;
+        this.benchmark = benchmark;
+        this.parameter = parameter;
+        this.workloads = workloads;
+    }
 
     /** Returns the server address inside a benchmark JVM. */
     public static String server() {
@@ -33,56 +47,98 @@ public final class Jmh {
     }
 
     /**
-     * Runs a benchmark method once per round for each value of a parameter.
+     * Measures the workloads of a benchmark class, and writes one file with JMH's results for each.
      *
      * @param bench the environment of the run
      * @param benchmark the benchmark class
-     * @param server the address for {@link #server()}
      * @param parameter the JMH parameter that selects the subject
-     * @param values the parameter values to measure
-     * @return the scores
+     * @return the scores of each workload
      */
-    public static Scores run(
-            Bench bench,
-            Class<?> benchmark,
-            String method,
-            String server,
-            String parameter,
-            List<? extends Enum<?>> values) {
+    public static Map<Workload, Scores> run(Bench bench, Class<?> benchmark, String parameter, Workload... workloads) {
+        Jmh jmh = new Jmh(bench, benchmark, parameter, List.of(workloads));
+        try {
+            jmh.start();
+            jmh.play();
+            return jmh.scores();
+        } catch (IOException e) {
+            throw new BenchmarkException("Cannot run " + benchmark.getSimpleName() + ": " + e, e);
+        } finally {
+            jmh.jvms.values().forEach(SubjectJvm::close);
+        }
+    }
+
+    private void start() throws IOException {
+        bench.progress().accept(benchmark.getSimpleName() + "-warm-up");
+        Map<Enum<?>, List<JmhJob>> jobs = new LinkedHashMap<>();
+        for (Workload workload : workloads) {
+            for (Enum<?> subject : workload.subjects()) {
+                jobs.computeIfAbsent(subject, first -> new ArrayList<>()).add(job(workload, subject));
+            }
+        }
+        for (Map.Entry<Enum<?>, List<JmhJob>> subject : jobs.entrySet()) {
+            jvms.put(subject.getKey(), new SubjectJvm(subject.getValue(), file(subject.getKey() + ".log")));
+        }
+    }
+
+    private JmhJob job(Workload workload, Enum<?> subject) {
         SpeedPlan plan = bench.plan();
-        Scores scores = new Scores(parameter);
-        List<String> order = new ArrayList<>(values.stream().map(Enum::name).toList());
-        for (int round = 1; round <= plan.rounds(); round++) {
-            String run = benchmark.getSimpleName() + "-" + method + "-" + round;
-            bench.progress().accept(run);
-            Path log = bench.results().resolve(run + ".log");
-            OptionsBuilder options = new OptionsBuilder();
-            options.include("^" + benchmark.getName().replace(".", "\\.") + "\\." + method + "$")
-                    .param(parameter, order.toArray(String[]::new))
-                    .forks(1)
-                    .warmupIterations(plan.warmUps())
-                    .warmupTime(TimeValue.milliseconds(plan.iteration().toMillis()))
-                    .measurementIterations(plan.measurements())
-                    .measurementTime(TimeValue.milliseconds(plan.iteration().toMillis()))
-                    .shouldFailOnError(true)
-                    .addProfiler(GCProfiler.class)
-                    .addProfiler(CpuProfiler.class)
-                    .jvmArgs(JVM_FLAGS.toArray(String[]::new))
-                    .jvmArgsAppend("-D" + SERVER + "=" + server)
-                    .resultFormat(ResultFormatType.JSON)
-                    .result(bench.results().resolve(run + ".json").toString())
-                    .output(log.toString());
-            scores.add(run(options, run, log));
-            Collections.reverse(order);
+        return new JmhJob(
+                workload.method(),
+                benchmark.getName() + "." + workload.method(),
+                Map.of(parameter, subject.name()),
+                workload.server(),
+                new JmhJob.Iterations(plan.turns(), plan.warmUp().toMillis() * workload.warmUps() / plan.turns()),
+                new JmhJob.Iterations(
+                        plan.rounds() * plan.turns() + CLOSING_TURNS,
+                        plan.turn().toMillis()),
+                file(workload.method() + "-" + subject).toString());
+    }
+
+    private void play() throws IOException {
+        takeTurns(bench.plan().turns());
+        for (int round = 1; round <= bench.plan().rounds(); round++) {
+            bench.progress().accept(benchmark.getSimpleName() + "-" + round);
+            takeTurns(bench.plan().turns());
+        }
+        takeTurns(CLOSING_TURNS);
+    }
+
+    private void takeTurns(int count) throws IOException {
+        for (int turn = 0; turn < count; turn++) {
+            for (Workload workload : workloads) {
+                List<Enum<?>> order = new ArrayList<>(workload.subjects());
+                if (reversed) {
+                    Collections.reverse(order);
+                }
+                for (Enum<?> subject : order) {
+                    Objects.requireNonNull(jvms.get(subject)).takeTurn(workload.method());
+                }
+            }
+            reversed = !reversed;
+        }
+    }
+
+    private Map<Workload, Scores> scores() throws IOException {
+        Map<Workload, Scores> scores = new LinkedHashMap<>();
+        for (Workload workload : workloads) {
+            scores.put(workload, new Scores(merge(workload), bench.plan()));
         }
         return scores;
     }
 
-    private static Collection<RunResult> run(OptionsBuilder options, String run, Path log) {
-        try {
-            return new Runner(options.build()).run();
-        } catch (RunnerException e) {
-            throw new BenchmarkException("JMH failed in " + run + ": " + e.getMessage() + " See the log: " + log, e);
+    /** Joins the result files of all subjects into one. */
+    private Map<Enum<?>, JsonNode> merge(Workload workload) throws IOException {
+        Map<Enum<?>, JsonNode> results = new LinkedHashMap<>();
+        for (Enum<?> subject : workload.subjects()) {
+            Path part = job(workload, subject).results();
+            results.put(subject, JsonMapper.shared().readTree(part).required(0));
+            Files.delete(part);
         }
+        Files.writeString(file(workload.method() + ".json"), JsonMapper.shared().writeValueAsString(results.values()));
+        return results;
+    }
+
+    private Path file(String suffix) {
+        return bench.results().resolve(benchmark.getSimpleName() + "-" + suffix);
     }
 }

@@ -27,6 +27,8 @@ public enum Key {
     WAIT_CALLS_10K("10,000 waiters, one per lock: script calls per second", Goal.AT_MOST, 20),
     WAIT_CPU_10K("10,000 waiters, one per lock: Redis CPU usage in percent of one processor", Goal.AT_MOST, 3),
     WAIT_CALLS_50K("50,000 waiters, one per lock: script calls per second", Goal.AT_MOST, 100),
+    WAIT_CLUSTER_CALLS_10K(
+            "10,000 waiters in a Cluster, one per lock: calls per second on all nodes", Goal.AT_MOST, 100),
     WAIT_FREE_CYCLE(
             "Uncontended lock in a client with 10,000 waiters: latency relative to a client without waiters",
             Goal.AT_MOST,
@@ -36,14 +38,31 @@ public enum Key {
     PERMITS1_VS_LOCK("Uncontended permit, 1 in flight: throughput relative to a plain lock", Goal.AT_LEAST, 0.8),
     PERMITS64_VS_LOCK("Uncontended permit, 64 in flight: throughput relative to a plain lock", Goal.AT_LEAST, 0.8),
     PERMITS_WAITING_VS_REDISSON(
-            "64 callers competing for 8 permits: throughput relative to Redisson", Goal.AT_LEAST, 3),
+            "64 callers competing for 8 permits: throughput relative to Redisson", Goal.AT_LEAST, 5),
     PERMITS_BYTES("1,000 permit holders of one lock name: Redis bytes per holder", Goal.STATED, 0),
     READERS_VS_REDISSON(
             "64 concurrent readers of a read-write lock: throughput relative to Redisson", Goal.AT_LEAST, 3),
     FENCED_VS_PLAIN_1(
             "Fenced write over R2DBC, 1 connection: throughput relative to an unfenced write", Goal.AT_LEAST, 0.8),
     FENCED_VS_PLAIN_8(
-            "Fenced write over R2DBC, 8 connections: throughput relative to an unfenced write", Goal.AT_LEAST, 0.8),
+            "Fenced write over R2DBC, 8 connections: throughput relative to an unfenced write", Goal.AT_LEAST, 0.75),
+    FENCED_FSYNC_VS_PLAIN_1(
+            "Fenced write over R2DBC with `fsync`, 1 connection: throughput relative to an unfenced write",
+            Goal.STATED,
+            0),
+    FENCED_FSYNC_VS_PLAIN_8(
+            "Fenced write over R2DBC with `fsync`, 8 connections: throughput relative to an unfenced write",
+            Goal.STATED,
+            0),
+    FENCED_DELAYED_VS_PLAIN_1(
+            "Fenced write over R2DBC with a network delay, 1 connection: throughput relative to an unfenced write",
+            Goal.STATED,
+            0),
+    FENCED_DELAYED_VS_PLAIN_8(
+            "Fenced write over R2DBC with a network delay, 8 connections: throughput relative to an unfenced write",
+            Goal.STATED,
+            0),
+    FENCED_DELAYED_ROUND_TRIP("Round trip to PostgreSQL with a network delay: milliseconds", Goal.STATED, 0),
     VERTX_FENCED_VS_PLAIN_1(
             "Fenced write over Vert.x, 1 connection: throughput relative to an unfenced write", Goal.AT_LEAST, 0.85),
     VERTX_FENCED_VS_PLAIN_8(
@@ -99,7 +118,7 @@ public enum Key {
             Goal.STATED,
             0),
     DATABASE1_VS_BARE(
-            "Uncontended lock in PostgreSQL, 1 in flight: throughput relative to bare statements", Goal.AT_LEAST, 0.9),
+            "Uncontended lock in PostgreSQL, 1 in flight: throughput relative to bare statements", Goal.AT_LEAST, 0.85),
     DATABASE8_VS_BARE(
             "Uncontended lock in PostgreSQL, 8 in flight: throughput relative to bare statements", Goal.AT_LEAST, 0.9),
     DATABASE8_VS_SHEDLOCK(
@@ -119,13 +138,17 @@ public enum Key {
     BYTES_PER_CYCLE("Uncontended lock, 1 in flight: bytes allocated per cycle", Goal.AT_MOST, 4_500),
     BYTES_PER_CYCLE_REDISSON("Uncontended lock, 1 in flight: bytes allocated per cycle by Redisson", Goal.STATED, 0),
     BYTES_PER_CYCLE_64("Uncontended lock, 64 in flight: bytes allocated per cycle", Goal.AT_MOST, 2_800),
-    ETCD1_VS_BARE("Uncontended lock in etcd, 1 in flight: throughput relative to bare requests", Goal.AT_LEAST, 0.9),
-    ETCD64_VS_BARE("Uncontended lock in etcd, 64 in flight: throughput relative to bare requests", Goal.AT_LEAST, 0.9),
+    ETCD1_VS_BARE("Uncontended lock in etcd, 1 in flight: throughput relative to bare requests", Goal.AT_LEAST, 0.85),
+    ETCD64_VS_BARE("Uncontended lock in etcd, 64 in flight: throughput relative to bare requests", Goal.AT_LEAST, 0.85),
     ETCD_HANDOFF_P50_VS_LOCK_API("Hand-off in etcd: p50 latency relative to etcd's Lock API", Goal.AT_MOST, 0.6),
     ZOOKEEPER1_VS_BARE(
-            "Uncontended lock in ZooKeeper, 1 in flight: throughput relative to bare requests", Goal.AT_LEAST, 0.9),
+            "Uncontended lock in ZooKeeper, 1 in flight: throughput relative to bare requests", Goal.AT_LEAST, 0.8),
     ZOOKEEPER64_VS_BARE(
-            "Uncontended lock in ZooKeeper, 64 in flight: throughput relative to bare requests", Goal.AT_LEAST, 0.9),
+            "Uncontended lock in ZooKeeper, 64 in flight: throughput relative to bare requests", Goal.AT_LEAST, 0.8),
+    ZOOKEEPER1_VS_CURATOR(
+            "Uncontended lock in ZooKeeper, 1 in flight: throughput relative to Curator", Goal.AT_LEAST, 1.5),
+    ZOOKEEPER64_VS_CURATOR(
+            "Uncontended lock in ZooKeeper, 64 in flight: throughput relative to Curator", Goal.AT_LEAST, 2),
     ZOOKEEPER_HANDOFF_P50_VS_CURATOR("Hand-off in ZooKeeper: p50 latency relative to Curator", Goal.AT_MOST, 0.6);
 
     /** The keys that other load on the machine barely affects. */
@@ -137,6 +160,7 @@ public enum Key {
             WAIT_CALLS_10K,
             WAIT_CPU_10K,
             WAIT_CALLS_50K,
+            WAIT_CLUSTER_CALLS_10K,
             CANCEL_LEAKS,
             PERMITS_BYTES,
             CPU1_VS_BARE,

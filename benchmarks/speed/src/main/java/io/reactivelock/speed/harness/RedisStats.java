@@ -3,6 +3,10 @@ package io.reactivelock.speed.harness;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.sync.RedisCommands;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /** The statistics that a Redis server reports. */
@@ -42,6 +46,17 @@ public final class RedisStats implements AutoCloseable {
     /** Returns the seconds of CPU that the server has used, in user and system mode. */
     public double cpuSeconds() {
         return sum(CPU, redis().info("cpu"));
+    }
+
+    /** Reads the CPU time without Lettuce, whose use would make the JIT compiler of a benchmark JVM work again. */
+    static double cpuSeconds(String redis) {
+        URI server = URI.create(redis);
+        try (Socket socket = new Socket(server.getHost(), server.getPort())) {
+            socket.getOutputStream().write("INFO cpu\r\nQUIT\r\n".getBytes(StandardCharsets.UTF_8));
+            return sum(CPU, new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new BenchmarkException("Cannot read the CPU time of " + redis + ": " + e, e);
+        }
     }
 
     /** Removes all keys. */

@@ -1,77 +1,76 @@
 package io.reactivelock.speed.harness;
 
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
-import org.openjdk.jmh.infra.BenchmarkParams;
-import org.openjdk.jmh.results.RunResult;
+import tools.jackson.databind.JsonNode;
 
-/** The JMH scores of one benchmark by subject and round. The score of a round is the median of its iterations. */
+/** The JMH scores of one workload by subject and turn. Each result is the median of the rounds. */
 public final class Scores {
-    private final String parameter;
-    private final List<Score> scores = new ArrayList<>();
+    private final Map<Enum<?>, JsonNode> results;
+    private final SpeedPlan plan;
 
-    private record Score(String subject, String metric, double value) {}
-
-    Scores(String parameter) {
-        this.parameter = parameter;
+    Scores(Map<Enum<?>, JsonNode> results, SpeedPlan plan) {
+        this.results = results;
+        this.plan = plan;
     }
 
-    void add(Collection<RunResult> round) {
-        for (RunResult result : round) {
-            BenchmarkParams params = result.getParams();
-            String subject = params.getParam(parameter);
-            scores.add(new Score(
-                    subject, "", result.getPrimaryResult().getStatistics().getPercentile(50)));
-            result.getSecondaryResults()
-                    .forEach((metric, value) -> scores.add(new Score(subject, metric, value.getScore())));
-        }
-    }
-
-    /** Returns the median of a subject's scores over the rounds. */
+    /** Returns a subject's operations per second. The median turn counts within a round. */
     public double of(Enum<?> subject) {
-        return Ratios.median(rounds(subject, ""));
+        return medianOfRounds(round -> Ratios.median(throughput(subject, round)));
     }
 
     /**
-     * Returns the median of a secondary metric over the rounds.
+     * Returns a secondary metric. The mean counts within a round, because a clock for CPU time ticks only a few times
+     * in a turn.
      *
      * @param subject the measured subject
      * @param metric the JMH name of the metric
      */
     public double of(Enum<?> subject, String metric) {
-        return Ratios.median(rounds(subject, metric));
+        return medianOfRounds(round -> mean(subject, metric, round));
     }
 
-    /** Returns the median over the rounds of the ratio of two subjects' scores in the same round. */
+    /** Returns the ratio of two subjects' throughput. Each turn is compared with the same turn of the other subject. */
     public double ratio(Enum<?> subject, Enum<?> other) {
-        return Ratios.medianRatio(rounds(subject, ""), rounds(other, ""));
+        return medianOfRounds(round -> Ratios.medianRatio(throughput(subject, round), throughput(other, round)));
     }
 
-    /** Returns the median per-round ratio of two subjects' CPU time, client and server combined. */
+    /** Returns the ratio of two subjects' CPU time, client and server combined. */
     public double cpuRatio(Enum<?> subject, Enum<?> other) {
-        return Ratios.medianRatio(cpu(subject), cpu(other));
+        return medianOfRounds(round -> Ratios.ratio(cpu(subject, round), cpu(other, round)));
     }
 
-    private List<Double> cpu(Enum<?> subject) {
-        List<Double> client = rounds(subject, CpuProfiler.CLIENT);
-        List<Double> server = rounds(subject, CpuProfiler.SERVER);
-        return IntStream.range(0, client.size())
-                .mapToObj(round -> client.get(round) + server.get(round))
-                .toList();
+    private double medianOfRounds(IntToDoubleFunction ofRound) {
+        return Ratios.median(
+                IntStream.range(0, plan.rounds()).mapToDouble(ofRound).boxed().toList());
     }
 
-    private List<Double> rounds(Enum<?> subject, String metric) {
-        List<Double> values = scores.stream()
-                .filter(score ->
-                        score.subject().equals(subject.name()) && score.metric().equals(metric))
-                .map(Score::value)
-                .toList();
-        if (values.isEmpty()) {
-            throw new BenchmarkException(
-                    "JMH reported no " + (metric.isEmpty() ? "score" : metric) + " for " + subject + ".");
+    private double cpu(Enum<?> subject, int round) {
+        return mean(subject, CpuProfiler.CLIENT, round) + mean(subject, CpuProfiler.SERVER, round);
+    }
+
+    private double mean(Enum<?> subject, String metric, int round) {
+        return turns(subject, "/secondaryMetrics/" + metric, round).stream()
+                .mapToDouble(Double::doubleValue)
+                .average()
+                .orElseThrow();
+    }
+
+    private List<Double> throughput(Enum<?> subject, int round) {
+        return turns(subject, "/primaryMetric", round);
+    }
+
+    private List<Double> turns(Enum<?> subject, String metric, int round) {
+        JsonNode all =
+                Objects.requireNonNull(results.get(subject), subject.name()).at(metric + "/rawData/0");
+        if (all.size() < plan.rounds() * plan.turns()) {
+            throw new BenchmarkException("JMH did not report " + metric + " for each turn of " + subject + ".");
         }
-        return values;
+        return IntStream.range(round * plan.turns(), (round + 1) * plan.turns())
+                .mapToObj(turn -> all.get(turn).doubleValue())
+                .toList();
     }
 }

@@ -10,11 +10,11 @@ import java.util.stream.Stream;
  *
  * @param title the name shown in the report
  * @param peers the subjects to measure in addition to the ones that the ratios need
- * @param rounds the number of JMH rounds; each round uses new JVMs and reverses the order of the subjects
- * @param warmUps the number of warm-up iterations
- * @param measurements the number of measured iterations
- * @param iteration how long an iteration takes
- * @param handOffs how many hand-offs are timed for each subject
+ * @param rounds the number of rounds, of which the median counts
+ * @param warmUp the unit in which a {@link Workload} states its warm-up
+ * @param turns how many turns each subject has in a round, and in the warm-up
+ * @param turn the shortest duration of a turn, which is one JMH iteration
+ * @param handOffs how many hand-offs in Redis are timed for each subject in a round
  * @param leases how many leases are held at a time
  * @param heldLeaseTime the lease time of the held leases
  * @param cancels how many acquires are cancelled
@@ -24,37 +24,40 @@ public record SpeedPlan(
         String title,
         List<Subject> peers,
         int rounds,
-        int warmUps,
-        int measurements,
-        Duration iteration,
+        Duration warmUp,
+        int turns,
+        Duration turn,
         int handOffs,
         int leases,
         Duration heldLeaseTime,
         int cancels,
         Duration cancelledLeaseTime) {
+    private static final List<Subject> ALL_PEERS =
+            List.of(Subject.REDISSON, Subject.REDISSON_FAIR, Subject.SPRING_INTEGRATION, Subject.SHEDLOCK);
+
     /** The quick run, which finishes within five minutes on two cores. Redisson is its only peer. */
     public static final SpeedPlan QUICK = new SpeedPlan(
             "quick",
             List.of(Subject.REDISSON),
             1,
-            3,
-            3,
-            Duration.ofSeconds(1),
+            Duration.ofMillis(1_500),
+            8,
+            Duration.ofMillis(200),
             2_000,
             10_000,
             Duration.ofSeconds(9),
             10_000,
             Duration.ofSeconds(2));
 
-    /** The full run. */
+    /** The full run, which finishes within 40 minutes on two cores. Redisson is its only peer. */
     public static final SpeedPlan FULL = new SpeedPlan(
             "full",
-            List.of(Subject.REDISSON, Subject.REDISSON_FAIR, Subject.SPRING_INTEGRATION, Subject.SHEDLOCK),
+            List.of(Subject.REDISSON),
             3,
-            4,
-            5,
-            Duration.ofSeconds(2),
-            20_000,
+            Duration.ofSeconds(4),
+            8,
+            Duration.ofMillis(200),
+            2_000,
             100_000,
             Subject.LEASE_TIME,
             100_000,
@@ -63,6 +66,27 @@ public record SpeedPlan(
     /** Copies the list of peers. */
     public SpeedPlan {
         peers = List.copyOf(peers);
+    }
+
+    /** Returns this plan with all peers. */
+    public SpeedPlan withAllPeers() {
+        return new SpeedPlan(
+                title + ", all peers",
+                ALL_PEERS,
+                rounds,
+                warmUp,
+                turns,
+                turn,
+                handOffs,
+                leases,
+                heldLeaseTime,
+                cancels,
+                cancelledLeaseTime);
+    }
+
+    /** Returns whether the plan has all peers. */
+    public boolean hasAllPeers() {
+        return peers.containsAll(ALL_PEERS);
     }
 
     /**

@@ -12,6 +12,7 @@ import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Ratios;
 import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.subject.Subject;
 import java.util.EnumMap;
 import java.util.List;
@@ -45,8 +46,8 @@ public final class HotKeyQuestion implements Question {
     @Override
     public QuestionResult answer(Bench bench) {
         List<Subject> subjects = bench.plan().subjects(NEEDED, List.of(REDISSON_FAIR, SPRING_INTEGRATION));
-        Scores local = Jmh.run(bench, OneClient.class, "waiters100", bench.redis(), "subject", subjects);
-        Scores remote = Jmh.run(bench, ManyClients.class, "clients16", bench.redis(), "subject", subjects);
+        Scores local = run(bench, OneClient.class, "waiters100", subjects);
+        Scores remote = run(bench, ManyClients.class, "clients16", subjects);
         Map<Subject, Double> scriptCalls = new EnumMap<>(Subject.class);
         subjects.forEach(subject -> {
             bench.progress().accept("DrainedQueue-" + subject);
@@ -65,6 +66,11 @@ public final class HotKeyQuestion implements Question {
                 .value(Key.HOT_REMOTE_FAIRNESS, fairness(remote, REACTIVE_LOCK))
                 .value(Key.HOT_REMOTE_EVALSHA_PER_HANDOFF, Objects.requireNonNull(scriptCalls.get(REACTIVE_LOCK)))
                 .build();
+    }
+
+    private static Scores run(Bench bench, Class<?> benchmark, String method, List<Subject> subjects) {
+        Workload workload = new Workload(method, bench.redis(), subjects, 4);
+        return workload.in(Jmh.run(bench, benchmark, "subject", workload));
     }
 
     private static double fairness(Scores scores, Subject subject) {

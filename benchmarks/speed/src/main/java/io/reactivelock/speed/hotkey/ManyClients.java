@@ -1,7 +1,6 @@
 package io.reactivelock.speed.hotkey;
 
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.Subject;
 import io.reactivelock.speed.subject.Subjects;
@@ -34,7 +33,7 @@ import reactor.core.publisher.Mono;
 @BenchmarkMode(Mode.Throughput)
 public class ManyClients {
     static final int CLIENTS = 16;
-    private static final int CYCLES = 1_600;
+    private static final int CYCLES = 480;
 
     /** The distribution of grants among the clients in one iteration. */
     @AuxCounters(AuxCounters.Type.EVENTS)
@@ -67,12 +66,9 @@ public class ManyClients {
 
     private List<MeasuredLock> clients = List.of();
 
-    /** Opens the subject's clients on an empty server. */
+    /** Opens the subject's clients. */
     @Setup
     public void open() {
-        try (RedisStats redis = new RedisStats(Jmh.server())) {
-            redis.flush();
-        }
         clients = Subjects.open(subject, Jmh.server(), CLIENTS);
     }
 

@@ -1,7 +1,6 @@
 package io.reactivelock.speed.hotkey;
 
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.Subject;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -24,7 +23,7 @@ import reactor.core.publisher.Flux;
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
 public class OneClient {
-    private static final int CYCLES = 2_000;
+    private static final int CYCLES = 1_000;
     private static final int WAITERS = 100;
 
     /** The lock implementation to measure. */
@@ -35,12 +34,9 @@ public class OneClient {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MeasuredLock locks;
 
-    /** Opens the subject on an empty server. */
+    /** Opens the subject. */
     @Setup
     public void open() {
-        try (RedisStats redis = new RedisStats(Jmh.server())) {
-            redis.flush();
-        }
         locks = subject.open(Jmh.server());
     }
 

@@ -7,8 +7,10 @@ import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.subject.MeasuredLock;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import reactor.core.publisher.Flux;
@@ -47,9 +49,13 @@ public final class PermitsQuestion implements Question {
         List<Sharing> free = List.of(Sharing.LOCK, Sharing.PERMITS);
         List<Sharing> shared =
                 List.of(Sharing.PERMITS, Sharing.REDISSON_PERMITS, Sharing.READERS, Sharing.REDISSON_READERS);
-        Scores one = run(bench, "inFlight1", free);
-        Scores many = run(bench, "inFlight64", free);
-        Scores same = run(bench, "sameName64", shared);
+        Workload lone = new Workload("inFlight1", bench.redis(), free, 3);
+        Workload concurrent = new Workload("inFlight64", bench.redis(), free, 1);
+        Workload contended = new Workload("sameName64", bench.redis(), shared, 3);
+        Map<Workload, Scores> scores = Jmh.run(bench, SharedCycle.class, "sharing", lone, concurrent, contended);
+        Scores one = lone.in(scores);
+        Scores many = concurrent.in(scores);
+        Scores same = contended.in(scores);
         QuestionResult.Builder answer = new QuestionResult.Builder(this);
         free.forEach(sharing -> answer.figure("uncontended, 1 in flight", "cycles/s", sharing.title(), one.of(sharing))
                 .figure("uncontended, 64 in flight", "cycles/s", sharing.title(), many.of(sharing)));
@@ -61,10 +67,6 @@ public final class PermitsQuestion implements Question {
                 .value(Key.READERS_VS_REDISSON, same.ratio(Sharing.READERS, Sharing.REDISSON_READERS))
                 .value(Key.PERMITS_BYTES, bytesOfAHolder(bench.redis()))
                 .build();
-    }
-
-    private static Scores run(Bench bench, String method, List<Sharing> subjects) {
-        return Jmh.run(bench, SharedCycle.class, method, bench.redis(), "sharing", subjects);
     }
 
     /** Returns the memory usage that Redis reports for the permits key, divided by the number of holders. */

@@ -1,10 +1,8 @@
 package io.reactivelock.speed.permits;
 
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.RedisStats;
+import io.reactivelock.speed.harness.LockNames;
 import io.reactivelock.speed.subject.MeasuredLock;
-import java.util.List;
-import java.util.stream.IntStream;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
@@ -27,13 +25,9 @@ import reactor.core.publisher.Flux;
 public class SharedCycle {
     private static final int NAMES = 8_192;
     private static final int FEW = 512;
-    private static final int MANY = 64 * 64;
+    private static final int MANY = 64 * 32;
 
-    /** A count instead of a duration, so that the code is JIT-compiled even on a busy machine. */
-    private static final int WARM_UP = 40_000;
-
-    private final List<String> names =
-            IntStream.range(0, NAMES).mapToObj(i -> "free:" + i).toList();
+    private final LockNames names = new LockNames(NAMES);
 
     /** The library and the kind of lock to measure. */
     @Param
@@ -43,14 +37,10 @@ public class SharedCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MeasuredLock client;
 
-    /** Opens the client on an empty server. */
+    /** Opens the client. */
     @Setup
     public void open() {
-        try (RedisStats redis = new RedisStats(Jmh.server())) {
-            redis.flush();
-        }
         client = sharing.open(Jmh.server());
-        cycle(WARM_UP, 64);
     }
 
     /** Closes the client. */
@@ -77,12 +67,10 @@ public class SharedCycle {
     @Benchmark
     @OperationsPerInvocation(MANY)
     public void sameName64() {
-        Flux.range(0, MANY).flatMap(i -> client.cycle("shared"), 64).blockLast();
+        Flux.range(0, MANY).flatMap(i -> client.cycle(names.of(0)), 64).blockLast();
     }
 
     private void cycle(int cycles, int inFlight) {
-        Flux.range(0, cycles)
-                .flatMap(i -> client.cycle(names.get(i % NAMES)), inFlight)
-                .blockLast();
+        Flux.range(0, cycles).flatMap(i -> client.cycle(names.of(i)), inFlight).blockLast();
     }
 }

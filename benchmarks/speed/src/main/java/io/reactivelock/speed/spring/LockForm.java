@@ -11,6 +11,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.micrometer.LockMetrics;
 import io.reactivelock.micrometer.LockObservations;
 import io.reactivelock.redis.RedisLockBackend;
+import io.reactivelock.speed.harness.LockNames;
 import io.reactivelock.speed.subject.Subject;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.Locked;
@@ -121,12 +122,13 @@ public enum LockForm {
     record OpenForm(Function<String, Mono<Boolean>> cycle, Runnable end) {
         void run(int count, int inFlight) {
             Flux.range(0, count)
-                    .flatMap(i -> cycle.apply("free:" + i % 8_192), inFlight)
+                    .flatMap(i -> cycle.apply(NAMES.of(i)), inFlight)
                     .blockLast();
         }
     }
 
     private static final Mono<Boolean> DONE = Mono.just(true);
+    private static final LockNames NAMES = new LockNames(8_192);
 
     private static ObservationRegistry timed() {
         ObservationRegistry registry = ObservationRegistry.create();

@@ -1,7 +1,6 @@
 package io.reactivelock.speed.spring;
 
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.RedisStats;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
@@ -30,12 +29,9 @@ public class LockFormCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private LockForm.OpenForm opened;
 
-    /** Opens the client on an empty server. */
+    /** Opens the client. */
     @Setup
     public void open() {
-        try (RedisStats redis = new RedisStats(Jmh.server())) {
-            redis.flush();
-        }
         opened = form.open(Jmh.server());
     }
 

@@ -6,6 +6,7 @@ import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.Workload;
 import java.util.List;
 import java.util.Set;
 
@@ -36,8 +37,8 @@ public final class SpringQuestion implements Question {
 
     @Override
     public QuestionResult answer(Bench bench) {
-        Scores scores =
-                Jmh.run(bench, LockFormCycle.class, "inFlight1", bench.redis(), "form", List.of(LockForm.values()));
+        Workload lone = new Workload("inFlight1", bench.redis(), List.of(LockForm.values()), 4);
+        Scores scores = lone.in(Jmh.run(bench, LockFormCycle.class, "form", lone));
         QuestionResult.Builder answer = new QuestionResult.Builder(this);
         for (LockForm form : LockForm.values()) {
             answer.figure("1 in flight", "cycles/s", form.title(), scores.of(form))

@@ -21,6 +21,7 @@ import reactor.test.StepVerifier;
 
 @DisplayName("What the benchmarks take for a lock is one")
 @Tag("long")
+@Tag("nightly")
 class SubjectTest {
     /** Outlasts the test, so that nobody loses a lock because the machine is busy. */
     private static final Duration LEASE_TIME = Duration.ofMinutes(10);

@@ -1,0 +1,16 @@
+package io.reactivelock.speed.consensus;
+
+import org.openjdk.jmh.annotations.Param;
+
+/** The free cycle in etcd. Run with {@code benchmarks/speed/run --only etcd}. */
+public class EtcdCycle extends ConsensusCycle {
+    /** The lock implementation to measure. */
+    @Param
+    @SuppressWarnings("NullAway.Init") // JMH sets it
+    public EtcdSubject subject;
+
+    @Override
+    ConsensusSubject subject() {
+        return subject;
+    }
+}
