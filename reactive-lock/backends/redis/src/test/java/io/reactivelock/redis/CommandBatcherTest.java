@@ -330,9 +330,9 @@ class CommandBatcherTest {
         Holder owner = holder();
         Holder waiter = holder();
         Holder leaving = holder();
-        fixture.tryAcquire("busy", owner);
-        fixture.enqueue("busy", waiter);
         becomeLean();
+        fixture.tryAcquire("busy", owner);
+        get(fixture.backend.enqueue(command("busy", waiter), PATIENCE));
         if (flushScripts) {
             fixture.redis().scriptFlush();
         }

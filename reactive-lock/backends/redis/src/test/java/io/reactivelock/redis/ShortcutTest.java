@@ -149,7 +149,7 @@ class ShortcutTest {
     void handsOff() {
         Holder waiter = holder();
         acquire("a", holder);
-        fixture.enqueue("a", waiter);
+        get(fixture.backend.enqueue(command("a", waiter), PATIENCE));
 
         assertThat(get(backend.release("a", holder))).isTrue();
 
@@ -196,7 +196,7 @@ class ShortcutTest {
     void keepsTheOrder() {
         Holder waiter = holder();
         acquire("a", holder);
-        fixture.enqueue("a", waiter);
+        get(fixture.backend.enqueue(command("a", waiter), PATIENCE));
         proxy.holdReplies();
         CompletableFuture<Boolean> release = backend.release("a", holder).toFuture();
         CompletableFuture<AttemptResult> attempt =
