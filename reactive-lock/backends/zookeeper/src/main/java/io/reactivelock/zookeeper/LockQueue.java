@@ -5,9 +5,9 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,27 +43,34 @@ record LockQueue(List<LockNode> nodes, boolean raised) {
      * @throws LockBackendException if the container has foreign data or a foreign node
      */
     static LockQueue of(String lockName, Requests.Children children) {
-        List<String> names =
-                children.names().stream().filter(name -> !name.equals(TOKEN)).toList();
-        if (children.stat().getDataLength() > 0 || !names.stream().allMatch(LockNode::isName)) {
-            throw new LockBackendException(
-                    lockName,
-                    Kind.PERMANENT,
-                    "the node " + container(lockName) + " has foreign data or children",
-                    null);
+        if (children.stat().getDataLength() > 0) {
+            throw foreign(lockName);
         }
-        return new LockQueue(
-                names.stream()
-                        .map(LockNode::of)
-                        .sorted(Comparator.comparingInt(LockNode::number))
-                        .toList(),
-                names.size() < children.names().size());
+        List<LockNode> nodes = new ArrayList<>(children.names().size());
+        for (String name : children.names()) {
+            if (LockNode.isName(name)) {
+                nodes.add(LockNode.of(name));
+            } else if (!name.equals(TOKEN)) {
+                throw foreign(lockName);
+            }
+        }
+        nodes.sort(Comparator.comparingInt(LockNode::number));
+        return new LockQueue(List.copyOf(nodes), nodes.size() < children.names().size());
+    }
+
+    private static LockBackendException foreign(String lockName) {
+        return new LockBackendException(
+                lockName, Kind.PERMANENT, "the node " + container(lockName) + " has foreign data or children", null);
+    }
+
+    /** Returns the queue of a container that has only this node. */
+    static LockQueue only(LockNode node) {
+        return new LockQueue(List.of(node), false);
     }
 
     /** Returns the queue after the holder has left. */
     LockQueue withoutFirst() {
-        LockNode first = first();
-        return new LockQueue(nodes.stream().filter(node -> !node.equals(first)).toList(), raised);
+        return new LockQueue(nodes.subList(1, nodes.size()), raised);
     }
 
     /** Returns the holder's node, or null if the lock is free. */
@@ -77,25 +84,25 @@ record LockQueue(List<LockNode> nodes, boolean raised) {
         return first != null && first.holder().equals(holder);
     }
 
-    /** Returns the number of nodes before the given node. */
-    long position(LockNode node) {
-        return before(node).count();
+    /** Returns the number of nodes before the given node, which must be in the queue. */
+    int position(LockNode node) {
+        return nodes.indexOf(node);
     }
 
     /** Returns the node's predecessor, or null for the first node. */
     @Nullable
     LockNode previous(LockNode node) {
-        return before(node).reduce((one, other) -> other).orElse(null);
+        int position = position(node);
+        return position == 0 ? null : nodes.get(position - 1);
     }
 
     /**
      * Returns whether the same holder has an earlier node, from an earlier session or a request that lost its reply.
      */
     boolean isDoubled(LockNode node) {
-        return before(node).anyMatch(other -> other.holder().equals(node.holder()));
-    }
-
-    private Stream<LockNode> before(LockNode node) {
-        return nodes.stream().takeWhile(other -> !other.equals(node));
+        int position = position(node);
+        return position > 0
+                && nodes.subList(0, position).stream()
+                        .anyMatch(other -> other.holder().equals(node.holder()));
     }
 }

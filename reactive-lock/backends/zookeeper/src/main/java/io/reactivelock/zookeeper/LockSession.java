@@ -182,7 +182,7 @@ final class LockSession {
             if (!there) {
                 return enqueue(place.command(), checkInterval);
             }
-            long others = queue.position(Objects.requireNonNull(place.node())) - 1;
+            int others = queue.position(Objects.requireNonNull(place.node())) - 1;
             Duration checkAfter =
                     checkInterval.plus(checkInterval.multipliedBy(others).dividedBy(PLACES));
             long now = life.now();
@@ -193,7 +193,7 @@ final class LockSession {
 
     /** Watches the predecessor of a place. Emits false if that node is already gone. Never completes empty. */
     private Mono<Boolean> follow(Place place, LockQueue queue, LockNode previous) {
-        String path = LockQueue.container(place.lockName()) + "/" + previous.name();
+        String path = place.container() + "/" + previous.name();
         Follower follower = new Follower(place, queue);
         followers.put(path, follower);
         return Mono.fromFuture(requests.read(path, true), true)

@@ -4,6 +4,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.zookeeper.VacantContainers.LoneNode;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
@@ -43,6 +44,7 @@ final class Place {
     private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
 
     private final String lockName;
+    private final String container;
     private final Holder holder;
 
     /** Deletes the node, and retries until the server confirms. All subscribers share one removal. */
@@ -57,6 +59,8 @@ final class Place {
     private boolean tried;
     private @Nullable Mono<LockQueue> entry;
     private @Nullable LockNode node;
+    private @Nullable String path;
+    private @Nullable LoneNode lone;
     private long transaction;
     private long writtenAt;
     private long token;
@@ -74,11 +78,12 @@ final class Place {
 
     Place(AcquireCommand command, Function<Place, Mono<Boolean>> removal) {
         this.lockName = command.name();
+        this.container = LockQueue.container(lockName);
         this.holder = command.holder();
         this.command = command;
         // Wait for the pending create. An earlier search could miss the node and leave it behind.
-        this.removal = Mono.defer(this::entryEnded)
-                .then(Mono.defer(() -> removal.apply(this)))
+        this.removal = Mono.defer(() ->
+                        node() != null ? removal.apply(this) : entryEnded().then(Mono.defer(() -> removal.apply(this))))
                 .cache();
     }
 
@@ -88,6 +93,11 @@ final class Place {
 
     String lockName() {
         return lockName;
+    }
+
+    /** Returns the path of the lock's container. */
+    String container() {
+        return container;
     }
 
     Holder holder() {
@@ -103,9 +113,13 @@ final class Place {
     }
 
     /** Returns the path of the node. The place must have a node. */
-    String path() {
-        return LockQueue.container(lockName) + "/"
-                + Objects.requireNonNull(node()).name();
+    synchronized String path() {
+        return Objects.requireNonNull(path);
+    }
+
+    /** Returns the node if it was alone in its container when it entered, or null. */
+    synchronized @Nullable LoneNode lone() {
+        return lone;
     }
 
     /** Returns the ID of the transaction that created the node. */
@@ -159,10 +173,15 @@ final class Place {
     }
 
     /** Records the created node. */
-    synchronized void enter(LockNode created, long inTransaction, long sentAt) {
-        node = created;
-        transaction = inTransaction;
+    synchronized void enter(LockNode entered, Requests.Created created, long sentAt) {
+        node = entered;
+        path = created.path();
+        transaction = created.transaction();
         writtenAt = sentAt;
+    }
+
+    synchronized void enteredAlone(LoneNode entered) {
+        lone = entered;
     }
 
     /** Records that a write sent at this time has confirmed the node. */

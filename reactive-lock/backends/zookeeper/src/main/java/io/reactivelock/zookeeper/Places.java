@@ -4,6 +4,8 @@ import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.zookeeper.Requests.Created;
+import io.reactivelock.zookeeper.VacantContainers.LoneNode;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -11,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.BadVersionException;
@@ -24,8 +25,10 @@ import reactor.util.retry.Retry;
 
 /** The places of one session. Creates their nodes, and deletes them again even after failures. */
 final class Places {
-    static final Retry UNTIL_ANSWERED = Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(100))
-            .filter(error -> ZooKeeperErrors.of("", error).isOutcomeUnknown());
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+    static final Retry UNTIL_ANSWERED =
+            Retry.fixedDelay(Long.MAX_VALUE, RETRY_DELAY).filter(Places::isOutcomeUnknown);
 
     private final Requests requests;
     private final SessionLife life;
@@ -38,6 +41,8 @@ final class Places {
     private final ReleasedHolders released = new ReleasedHolders();
     private final QueueOrder order;
     private final CreatedContainers containers;
+    private final VacantContainers vacancies;
+    private final WriteBatcher writes;
 
     /** The places that have created the container of their lock. */
     private final Set<Place> creators = ConcurrentHashMap.newKeySet();
@@ -48,6 +53,8 @@ final class Places {
         this.waiters = waiters;
         this.order = new QueueOrder(requests);
         this.containers = new CreatedContainers(requests);
+        this.vacancies = new VacantContainers(requests);
+        this.writes = new WriteBatcher(requests);
     }
 
     /** Returns the holder's place, or a new place if it has none or is leaving. */
@@ -91,8 +98,10 @@ final class Places {
 
     /** Reads the queue after a sync, so that it reflects all earlier requests, even if their replies were lost. */
     Mono<LockQueue> latestQueue(String lockName) {
-        return Mono.defer(
-                () -> Mono.fromFuture(requests.catchUp(), true).then(queue(lockName))); // both are sent at once
+        return Mono.defer(() -> {
+            writes.flush(LockQueue.container(lockName));
+            return Mono.fromFuture(requests.catchUp(), true).then(queue(lockName)); // both are sent at once
+        });
     }
 
     /** Reads the queue of a place, after creating its node if necessary. */
@@ -104,52 +113,89 @@ final class Places {
     }
 
     private Mono<LockQueue> enter(Place place) {
-        String container = LockQueue.container(place.lockName());
-        String prefix = container + "/" + LockNode.prefix(place.holder());
-        return Mono.defer(() -> enter(place, () -> requests.createNode(prefix)))
-                // An exhausted counter has repeated the name of an earlier node of this holder.
-                .onErrorResume(
-                        NodeExistsException.class,
-                        repeated ->
-                                removeNodes(place.lockName(), place.holder()).then(enter(place)))
-                .onErrorResume(
-                        NoNodeException.class,
-                        unused -> enter(place, () -> requests.createNodeIn(container, prefix))
-                                .doOnNext(queue -> creators.add(place)))
+        String prefix = place.container() + "/" + LockNode.prefix(place.holder());
+        return Mono.defer(() -> vacancies.isExpected(place.container())
+                        ? enterVacant(place, prefix)
+                        : enterAndRead(place, () -> requests.createNode(prefix)))
+                .onErrorResume(error -> {
+                    if (error instanceof NodeExistsException) {
+                        // An exhausted counter has repeated the name of an earlier node of this holder.
+                        return removeNodes(place.lockName(), place.holder()).then(enter(place));
+                    }
+                    return error instanceof NoNodeException ? enterNew(place, prefix) : Mono.error(error);
+                });
+    }
+
+    /** Enters a container that is probably empty. Reads the queue only if the node's number does not prove that. */
+    private Mono<LockQueue> enterVacant(Place place, String prefix) {
+        long sentAt = life.now();
+        return Mono.fromFuture(writes.createNode(place.container(), prefix), true)
+                .flatMap(created -> {
+                    LockNode node = created.node();
+                    if (node.isExhausted()) {
+                        return replace(place, created);
+                    }
+                    entered(place, node, created, sentAt);
+                    return node.isInSequence() && vacancies.provesFirst(place.container(), lone(node, created))
+                            ? Mono.just(alone(place, node, created))
+                            : queue(place.lockName());
+                });
+    }
+
+    /** Creates the container together with the node, so the queue needs no read. */
+    private Mono<LockQueue> enterNew(Place place, String prefix) {
+        long sentAt = life.now();
+        return Mono.fromFuture(writes.createNodeIn(place.container(), prefix), true)
+                .map(created -> {
+                    LockNode node = created.node();
+                    creators.add(place);
+                    entered(place, node, created, sentAt);
+                    return alone(place, node, created);
+                })
                 .onErrorResume(NoNodeException.class, first -> createRoot(place).then(enter(place)))
                 .onErrorResume(NodeExistsException.class, raced -> enter(place));
     }
 
     /** Sends the create and the read at once. ZooKeeper runs the requests of a session in order. */
-    private Mono<LockQueue> enter(Place place, Supplier<CompletableFuture<Requests.Created>> creation) {
+    private Mono<LockQueue> enterAndRead(Place place, Supplier<CompletableFuture<Created>> creation) {
         long sentAt = life.now();
-        CompletableFuture<Requests.Created> created = creation.get().whenComplete((node, error) -> {
-            if (node != null && !node.node().isExhausted()) {
-                entered(place, node, sentAt);
+        writes.flush(place.container());
+        CompletableFuture<Created> reply = creation.get();
+        CompletableFuture<Requests.Children> children = requests.children(place.container());
+        return Mono.fromFuture(reply, true).flatMap(created -> {
+            LockNode node = created.node();
+            if (node.isExhausted()) {
+                return replace(place, created);
             }
+            entered(place, node, created, sentAt);
+            return Mono.fromFuture(children, true)
+                    .flatMap(around -> order.of(place.lockName(), around))
+                    .map(queue -> node.isInSequence() && queue.equals(LockQueue.only(node))
+                            ? alone(place, node, created)
+                            : queue)
+                    .onErrorReturn(NoNodeException.class, LockQueue.EMPTY);
         });
-        CompletableFuture<Requests.Children> children = requests.children(LockQueue.container(place.lockName()));
-        return Mono.fromFuture(
-                        created.thenCombine(
-                                children,
-                                (node, around) -> Mono.defer(() -> node.node().isExhausted()
-                                        ? replace(place, node)
-                                        : order.of(place.lockName(), around))),
-                        true)
-                .flatMap(queue -> queue);
     }
 
     /** Enters again with a spare number: see {@link LockNode}. */
-    private Mono<LockQueue> replace(Place place, Requests.Created exhausted) {
-        String path = LockQueue.container(place.lockName()) + "/"
-                + LockNode.spareName(place.holder(), exhausted.transaction());
-        return delete(exhausted.path())
-                .then(Mono.defer(() -> enter(place, () -> requests.create(path, "", CreateMode.EPHEMERAL))));
+    private Mono<LockQueue> replace(Place place, Created exhausted) {
+        String path = place.container() + "/" + LockNode.spareName(place.holder(), exhausted.transaction());
+        return delete(place.container(), exhausted.path())
+                .then(Mono.defer(() -> enterAndRead(place, () -> requests.create(path, "", CreateMode.EPHEMERAL))));
     }
 
-    private void entered(Place place, Requests.Created created, long sentAt) {
+    private void entered(Place place, LockNode node, Created created, long sentAt) {
         owners.put(created.path(), place);
-        place.enter(created.node(), created.transaction(), sentAt);
+        place.enter(node, created, sentAt);
+    }
+
+    private static LockQueue alone(Place place, LockNode node, Created created) {
+        place.enteredAlone(lone(node, created));
+        return LockQueue.only(node);
+    }
+
+    private static LoneNode lone(LockNode node, Created created) {
+        return new LoneNode(node.number(), node.number() + created.numbersUsed(), created.transaction());
     }
 
     /**
@@ -198,25 +244,45 @@ final class Places {
     }
 
     private Mono<Boolean> removal(Place place) {
-        return Mono.defer(() ->
-                        place.node() == null ? removeNodes(place.lockName(), place.holder()) : delete(place.path()))
-                .map(removed -> removed && !place.hasExpired())
-                .doOnNext(removed -> {
-                    if (removed) {
-                        released.add(place.holder());
-                    }
-                })
-                .doOnTerminate(() -> forget(place));
+        Mono<Boolean> deletion = place.node() == null
+                ? removeNodes(place.lockName(), place.holder())
+                : delete(place.container(), place.path());
+        return deletion.map(existed -> removed(place, existed)).doOnTerminate(() -> forget(place));
+    }
+
+    /** Records that the node is gone, and returns whether that released a lock or a place in time. */
+    private boolean removed(Place place, boolean existed) {
+        LoneNode lone = place.lone();
+        if (lone != null) {
+            vacancies.vacated(place.container(), lone);
+        }
+        boolean inTime = existed && !place.hasExpired();
+        if (inTime) {
+            released.add(place.holder());
+        }
+        return inTime;
     }
 
     /** Deletes a node. Retries until the server replies or the session ends, which deletes the node too. */
-    private Mono<Boolean> delete(String path) {
-        AtomicBoolean sent = new AtomicBoolean();
-        return Mono.defer(() -> {
-                    boolean again = sent.getAndSet(true);
-                    return Mono.fromFuture(requests.delete(path), true).onErrorReturn(NoNodeException.class, again);
-                })
-                .retryWhen(UNTIL_ANSWERED);
+    private Mono<Boolean> delete(String container, String path) {
+        return Mono.fromFuture(() -> writes.delete(container, path), true).onErrorResume(error -> {
+            if (error instanceof NoNodeException) {
+                return Mono.just(false);
+            }
+            return isOutcomeUnknown(error) ? deleteAgain(path) : Mono.error(error);
+        });
+    }
+
+    /** Stays out of batches, because an earlier request may have deleted the node. */
+    private Mono<Boolean> deleteAgain(String path) {
+        return Mono.fromFuture(() -> requests.delete(path), true)
+                .onErrorReturn(NoNodeException.class, true)
+                .retryWhen(UNTIL_ANSWERED)
+                .delaySubscription(RETRY_DELAY);
+    }
+
+    private static boolean isOutcomeUnknown(Throwable error) {
+        return ZooKeeperErrors.of("", error).isOutcomeUnknown();
     }
 
     /**
@@ -228,7 +294,7 @@ final class Places {
         return latestQueue(lockName)
                 .flatMapIterable(LockQueue::nodes)
                 .filter(node -> node.holder().equals(holder) && !owners.containsKey(container + "/" + node.name()))
-                .concatMap(node -> delete(container + "/" + node.name()))
+                .concatMap(node -> delete(container, container + "/" + node.name()))
                 .retryWhen(UNTIL_ANSWERED)
                 .any(removed -> removed);
     }
@@ -240,7 +306,7 @@ final class Places {
             owners.remove(place.path(), place);
         }
         if (creators.remove(place)) {
-            containers.vacated(LockQueue.container(place.lockName()));
+            containers.vacated(place.container());
         }
     }
 }

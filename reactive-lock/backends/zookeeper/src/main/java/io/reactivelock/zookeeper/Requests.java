@@ -6,7 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.zookeeper.AsyncCallback.Children2Callback;
 import org.apache.zookeeper.AsyncCallback.Create2Callback;
@@ -19,6 +21,7 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
+import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Stat;
@@ -41,8 +44,13 @@ final class Requests {
         this.acl = acl;
     }
 
-    /** The path of a created node, and the ID of its transaction. */
-    record Created(String path, long transaction) {
+    /**
+     * A created node.
+     *
+     * @param transaction the ID of its transaction
+     * @param numbersUsed how many of the parent's sequence numbers the transaction used, starting with the node's
+     */
+    record Created(String path, long transaction, int numbersUsed) {
         LockNode node() {
             return LockNode.of(path.substring(path.lastIndexOf('/') + 1));
         }
@@ -67,27 +75,40 @@ final class Requests {
     CompletableFuture<Created> createNode(String prefix) {
         CompletableFuture<Created> answer = new CompletableFuture<>();
         Create2Callback callback = (code, path, context, name, stat) ->
-                complete(answer, code, prefix, () -> new Created(name, stat.getCzxid()));
+                complete(answer, code, prefix, () -> new Created(name, stat.getCzxid(), 1));
         handle.create(prefix, NO_DATA, acl, CreateMode.EPHEMERAL_SEQUENTIAL, callback, null);
         return answer;
     }
 
     /** Creates a container and its first node atomically. */
     CompletableFuture<Created> createNodeIn(String container, String prefix) {
-        return multi(List.of(
-                        Op.create(container, NO_DATA, acl, CreateMode.CONTAINER),
-                        Op.create(prefix, NO_DATA, acl, CreateMode.EPHEMERAL_SEQUENTIAL)))
-                .thenApply(results -> {
-                    OpResult.CreateResult around = (OpResult.CreateResult) results.get(0);
-                    OpResult.CreateResult node = (OpResult.CreateResult) results.get(1);
-                    return new Created(node.getPath(), around.getStat().getCzxid());
-                });
+        Transaction transaction = transaction();
+        Function<List<OpResult>, Created> outcome = transaction.createNodeIn(container, prefix);
+        return multi(transaction.operations()).thenApply(outcome);
+    }
+
+    Transaction transaction() {
+        return new Transaction(acl);
+    }
+
+    /** Returns the results of a transaction, or nothing if the servers rejected an operation and so applied none. */
+    CompletableFuture<Optional<List<OpResult>>> tryCommit(Transaction transaction) {
+        CompletableFuture<Optional<List<OpResult>>> answer = new CompletableFuture<>();
+        MultiCallback callback = (code, path, context, results) -> {
+            if (code != Code.OK.intValue() && results != null && !results.isEmpty()) {
+                answer.complete(Optional.empty());
+            } else {
+                complete(answer, code, LockQueue.ROOT, () -> Optional.of(results));
+            }
+        };
+        handle.multi(transaction.operations(), callback, null);
+        return answer;
     }
 
     CompletableFuture<Created> create(String path, String text, CreateMode mode) {
         CompletableFuture<Created> answer = new CompletableFuture<>();
         Create2Callback callback = (code, asked, context, name, stat) ->
-                complete(answer, code, path, () -> new Created(name, stat.getCzxid()));
+                complete(answer, code, path, () -> new Created(name, stat.getCzxid(), 1));
         handle.create(path, text.getBytes(UTF_8), acl, mode, callback, null);
         return answer;
     }
@@ -118,6 +139,14 @@ final class Requests {
         DataCallback callback = (code, asked, context, bytes, stat) ->
                 complete(answer, code, path, () -> new Data(new String(bytes, UTF_8), stat));
         handle.getData(path, watched, callback, null);
+        return answer;
+    }
+
+    /** Reports the next change of an existing node to the watcher, and every change of the connection until then. */
+    CompletableFuture<Stat> watch(String path, Watcher watcher) {
+        CompletableFuture<Stat> answer = new CompletableFuture<>();
+        DataCallback callback = (code, asked, context, bytes, stat) -> complete(answer, code, path, () -> stat);
+        handle.getData(path, watcher, callback, null);
         return answer;
     }
 

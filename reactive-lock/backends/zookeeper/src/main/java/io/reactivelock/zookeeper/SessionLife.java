@@ -53,7 +53,7 @@ final class SessionLife {
 
     /** Returns the longest lease that a session with this timeout keeps through any server failure. */
     static Duration longestLease(Duration sessionTimeout) {
-        return sessionTimeout.multipliedBy(KEPT_NUMERATOR).dividedBy(KEPT_DENOMINATOR);
+        return Duration.ofNanos(sessionTimeout.toNanos() * KEPT_NUMERATOR / KEPT_DENOMINATOR);
     }
 
     static Duration heartbeat(Duration sessionTimeout) {
@@ -84,12 +84,11 @@ final class SessionLife {
      * @param timeout the negotiated session timeout
      */
     synchronized long keptUntil(long writtenAt, Duration timeout) {
-        long told = writtenAt - timeout.dividedBy(TOLD).toNanos();
+        long told = writtenAt - timeout.toNanos() / TOLD;
         while (!later.isEmpty() && later.getFirst() - told <= 0) {
             known = later.removeFirst();
         }
-        boolean regular = !later.isEmpty()
-                && later.getFirst() - known <= timeout.dividedBy(REGULAR).toNanos();
+        boolean regular = !later.isEmpty() && later.getFirst() - known <= timeout.toNanos() / REGULAR;
         return (regular && told - known > 0 ? told : known) + timeout.toNanos();
     }
 }

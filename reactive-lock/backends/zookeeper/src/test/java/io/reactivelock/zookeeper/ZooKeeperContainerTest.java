@@ -12,13 +12,11 @@ import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.server.DataNode;
-import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -29,20 +27,17 @@ import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A server whose counters the test can set, and which deletes no containers by itself. */
+/** Containers whose counter has ended, and containers that no lock uses. */
 class ZooKeeperContainerTest {
-    private static ZooKeeperServer server;
-    private static ServerCnxnFactory connections;
+    private static StandaloneServer standalone;
 
     private final String name = "container:" + holder();
-    private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create("127.0.0.1:" + connections.getLocalPort())
-            .sessionTimeout(Duration.ofMinutes(20));
+    private final ZooKeeperLockBackend backend =
+            ZooKeeperLockBackend.create(standalone.address()).sessionTimeout(Duration.ofMinutes(20));
 
     @BeforeAll
     static void start(@TempDir File directory) throws Exception {
-        server = new ZooKeeperServer(directory, directory, 60_000);
-        connections = ServerCnxnFactory.createFactory(new InetSocketAddress("127.0.0.1", 0), 0);
-        connections.startup(server);
+        standalone = new StandaloneServer(directory);
     }
 
     @AfterEach
@@ -52,8 +47,7 @@ class ZooKeeperContainerTest {
 
     @AfterAll
     static void stop() throws IOException {
-        connections.shutdown();
-        server.getTxnLogFactory().close();
+        standalone.stop();
     }
 
     @Test
@@ -103,6 +97,7 @@ class ZooKeeperContainerTest {
         setCounter(Integer.MAX_VALUE);
         AcquireCommand again = request(name);
         String lost = LockQueue.container(name) + "/" + LockNode.prefix(again.holder()) + Integer.MAX_VALUE;
+        ZooKeeperServer server = standalone.server;
         server.getZKDatabase()
                 .getDataTree()
                 .createNode(lost, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, 0, Integer.MAX_VALUE, server.getZxid(), 0);
@@ -154,6 +149,6 @@ class ZooKeeperContainerTest {
     }
 
     private static DataNode container(String lockName) {
-        return server.getZKDatabase().getNode(LockQueue.container(lockName));
+        return standalone.node(LockQueue.container(lockName));
     }
 }

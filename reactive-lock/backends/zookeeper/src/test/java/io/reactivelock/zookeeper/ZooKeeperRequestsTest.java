@@ -1,0 +1,374 @@
+package io.reactivelock.zookeeper;
+
+import static io.reactivelock.zookeeper.WriteBatcher.MAX_IN_FLIGHT;
+import static io.reactivelock.zookeeper.WriteBatcher.MAX_WRITES;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.call;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.AttemptResult.Queued;
+import io.reactivelock.testservers.TcpFaults;
+import io.reactivelock.testservers.TcpFaults.Cut;
+import io.reactivelock.testservers.TcpProxy;
+import java.io.File;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The requests that the backend saves or combines. Each test has a chroot, which replies to a multi include. */
+class ZooKeeperRequestsTest {
+    private static final String NAME = "lock";
+    private static final Duration SESSION = Duration.ofMinutes(20);
+
+    private static StandaloneServer server;
+
+    private final List<String> sent = new CopyOnWriteArrayList<>();
+    private final String chroot = "/" + holder();
+    private final TcpProxy proxy = TcpProxy.to(StandaloneServer.HOST, server.port());
+    private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create((timeout, watcher) ->
+                    new RecordingHandle(proxy.host() + ":" + proxy.port() + chroot, timeout, watcher, sent::add))
+            .sessionTimeout(SESSION);
+    private final ZooKeeperLockBackend other =
+            ZooKeeperLockBackend.create(server.address() + chroot).sessionTimeout(SESSION);
+    private ZooKeeper admin;
+
+    @BeforeAll
+    static void start(@TempDir File directory) throws Exception {
+        server = new StandaloneServer(directory);
+    }
+
+    @BeforeEach
+    void open() throws Exception {
+        admin = new ZooKeeper(server.address(), (int) SESSION.toMillis(), event -> {});
+        for (String path : List.of(chroot, chroot + LockQueue.ROOT)) {
+            admin.create(path, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+        }
+        backend.ping().block(PATIENCE);
+    }
+
+    @AfterEach
+    void close() throws InterruptedException {
+        proxy.heal();
+        Mono.when(backend.close(), other.close()).block(PATIENCE);
+        proxy.close();
+        admin.close();
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        server.stop();
+    }
+
+    @Test
+    @DisplayName("A client that uses a lock for the third time in a row needs two requests")
+    void skipsTheRead() {
+        assertThat(requestsOfCycle()).containsExactly("create", "children", "multi", "delete");
+        assertThat(requestsOfCycle()).containsExactly("create", "children", "delete", "watch");
+        assertThat(requestsOfCycle()).containsExactly("create", "delete");
+        assertThat(requestsOfCycle()).containsExactly("create", "delete");
+    }
+
+    @Test
+    @DisplayName("Clients that take turns set no watch, and send the read together with the create")
+    void readsASharedLock() {
+        for (int i = 0; i < 3; i++) {
+            cycle(other, request(NAME));
+            assertThat(requestsOfCycle()).containsExactly("create", "children", "delete");
+        }
+    }
+
+    @Test
+    @DisplayName("A1: a client that expects a free lock waits behind another holder")
+    void noticesAnotherHolder() {
+        useTwice(NAME);
+        get(enqueue(other, request(NAME)));
+
+        assertThat(get(enqueue(backend, request(NAME)))).isInstanceOf(Queued.class);
+    }
+
+    @Test
+    @DisplayName("D1: a client that expects a free lock notices a token that it has raised itself")
+    void noticesARaisedToken() {
+        useTwice(NAME);
+        long raised = cycle(backend, new AcquireCommand(NAME, holder(), PATIENCE, 1L << 60, 1));
+
+        for (int i = 1; i <= 4; i++) {
+            assertThat(cycle(backend, request(NAME))).isEqualTo(raised + i);
+        }
+    }
+
+    @Test
+    @DisplayName("A9: a client that expects a free lock notices foreign data")
+    void noticesForeignData() throws Exception {
+        useTwice(NAME);
+        admin.setData(container(NAME), new byte[1], -1);
+
+        assertThatThrownBy(() -> get(enqueue(backend, request(NAME)))).hasMessageContaining("foreign");
+    }
+
+    @Test
+    @DisplayName("A1: the expected number in a new container proves nothing")
+    void noticesANewContainer() {
+        useTwice(NAME);
+
+        holdInNewContainer();
+
+        assertThat(get(enqueue(backend, request(NAME)))).isInstanceOf(Queued.class);
+    }
+
+    @Test
+    @DisplayName("A1: the expected number proves nothing if the container was replaced before the watch was set")
+    void noticesANewContainerBeforeTheWatch() {
+        cycle(backend, request(NAME));
+        AcquireCommand second = request(NAME);
+        get(enqueue(backend, second));
+        proxy.holdReplies();
+        Mono<Boolean> released = started(release(second));
+        await("the node is deleted", () -> nodes(NAME).isEmpty());
+
+        holdInNewContainer();
+        proxy.releaseReplies();
+        get(released);
+        backend.ping().block(PATIENCE);
+
+        assertThat(get(enqueue(backend, request(NAME)))).isInstanceOf(Queued.class);
+    }
+
+    @Test
+    @DisplayName("A1: the expected number proves nothing if the container was replaced during a disconnect")
+    void noticesANewContainerAfterADisconnect() {
+        useTwice(NAME);
+        proxy.refuse();
+        proxy.cut(Cut.RESET);
+
+        holdInNewContainer();
+        proxy.heal();
+        backend.ping().retry().block(PATIENCE);
+
+        assertThat(get(enqueue(backend, request(NAME)))).isInstanceOf(Queued.class);
+    }
+
+    @Test
+    @DisplayName("B7: the loss of a container's first lease is reported under a chroot")
+    void reportsALossInAChroot() {
+        AcquireCommand first = request(NAME);
+        Mono<Holder> lost = started(backend.losses().next());
+        get(enqueue(backend, first));
+        await(
+                "the lease is watched",
+                () -> server.server
+                        .getZKDatabase()
+                        .getDataTree()
+                        .getWatchesByPath()
+                        .toMap()
+                        .containsKey(container(NAME) + "/" + nodes(NAME).get(0)));
+
+        deleteNode(NAME);
+
+        assertThat(get(lost)).isEqualTo(first.holder());
+    }
+
+    @Test
+    @DisplayName("H5: concurrent writes share transactions of bounded size, and each token is its node's transaction")
+    void combinesConcurrentWrites() {
+        List<String> names = usedNames(MAX_IN_FLIGHT + MAX_WRITES + 2);
+        for (int round = 0; round < 2; round++) {
+            List<AcquireCommand> commands = requests(names);
+            sent.clear();
+
+            List<AttemptResult> grants = together(commands, command -> enqueue(backend, command));
+
+            assertThat(grants.stream().map(ZooKeeperFixture::token))
+                    .containsExactlyElementsOf(
+                            names.stream().map(this::creation).toList());
+            assertThat(sent).containsExactly("create", "create", "create", "create", "multi", "multi");
+            sent.clear();
+            assertThat(together(commands, this::release)).containsOnly(true);
+            assertThat(sent).containsExactly("delete", "delete", "delete", "delete", "multi", "multi");
+            assertThat(names).allMatch(name -> nodes(name).isEmpty());
+        }
+    }
+
+    @Test
+    @DisplayName("D1: two attempts for one lock never share a transaction")
+    void separatesAttemptsForOneLock() {
+        List<AcquireCommand> commands = requests(usedNames(MAX_IN_FLIGHT + 1));
+        AcquireCommand first = commands.get(MAX_IN_FLIGHT);
+        AcquireCommand second = request(first.name());
+        List<AcquireCommand> all =
+                get(Flux.fromIterable(commands).concatWithValues(second).collectList());
+
+        List<AttemptResult> results = together(all, command -> enqueue(backend, command));
+
+        assertThat(results.get(MAX_IN_FLIGHT + 1)).isInstanceOf(Queued.class);
+        get(release(first));
+        assertThat(token(get(enqueue(backend, second)))).isGreaterThan(token(results.get(MAX_IN_FLIGHT)));
+    }
+
+    @Test
+    @DisplayName("C2: a release that fails in a batch changes no other result")
+    void repeatsARejectedBatch() {
+        List<String> names = usedNames(MAX_IN_FLIGHT + 3);
+        List<AcquireCommand> commands = requests(names);
+        together(commands, command -> enqueue(backend, command));
+        proxy.holdReplies(); // also holds the report of the loss
+        deleteNode(names.get(MAX_IN_FLIGHT + 1));
+
+        assertThat(together(commands, this::release)).containsExactly(true, true, true, true, true, false, true);
+        assertThat(names).allMatch(name -> nodes(name).isEmpty());
+    }
+
+    @Test
+    @DisplayName("A2, A4: a batch without a reply is an unknown outcome for each attempt, and a retry leaves one node")
+    void reportsALostBatch() {
+        List<String> names = usedNames(MAX_IN_FLIGHT + MAX_WRITES);
+        List<AcquireCommand> commands = requests(names);
+        proxy.connections().forEach(TcpFaults::swallowReplies);
+        Mono<List<Object>> results = started(Flux.fromIterable(commands)
+                .flatMap(command -> enqueue(backend, command)
+                        .cast(Object.class)
+                        .onErrorResume(LockBackendException.class, e -> Mono.just(e.kind())))
+                .collectList());
+        await(
+                "all nodes exist",
+                () -> names.stream().noneMatch(name -> nodes(name).isEmpty()));
+
+        proxy.cut(Cut.RESET);
+
+        assertThat(get(results)).hasSameSizeAs(names).containsOnly(Kind.UNKNOWN);
+        assertThat(together(commands, command -> enqueue(backend, command))).hasOnlyElementsOfType(Granted.class);
+        assertThat(names).allMatch(name -> nodes(name).size() == 1);
+    }
+
+    @Test
+    @DisplayName("An attempt does not overtake a release that waits for its batch")
+    void keepsTheOrderOfOneLock() {
+        List<AcquireCommand> commands = requests(usedNames(MAX_IN_FLIGHT + 1));
+        together(commands, command -> enqueue(backend, command));
+        proxy.holdReplies();
+        Mono<?> released =
+                started(Flux.fromIterable(commands).flatMap(this::release).collectList());
+
+        Mono<AttemptResult> attempt =
+                started(backend.tryAcquire(request(commands.get(MAX_IN_FLIGHT).name())));
+        proxy.releaseReplies();
+
+        assertThat(get(attempt)).isInstanceOf(Granted.class);
+        get(released);
+    }
+
+    /** Starts all calls before the first reply arrives. */
+    private <T> List<T> together(List<AcquireCommand> commands, Function<AcquireCommand, Mono<T>> call) {
+        proxy.holdReplies();
+        Mono<List<T>> results =
+                started(Flux.fromIterable(commands).flatMapSequential(call).collectList());
+        proxy.releaseReplies();
+        List<T> all = get(results);
+        backend.ping().block(PATIENCE); // the last reply has freed its slot
+        return all;
+    }
+
+    private static <T> Mono<T> started(Mono<T> call) {
+        return Mono.fromFuture(call.toFuture());
+    }
+
+    /** Lets another client hold the lock in a new container, whose next number is the one that two uses left. */
+    private void holdInNewContainer() {
+        delete(container(NAME));
+        cycle(other, request(NAME));
+        get(enqueue(other, request(NAME)));
+    }
+
+    private List<String> requestsOfCycle() {
+        sent.clear();
+        cycle(backend, request(NAME));
+        backend.ping().block(PATIENCE);
+        return List.copyOf(sent);
+    }
+
+    private List<String> usedNames(int count) {
+        List<String> names = IntStream.range(0, count).mapToObj(i -> NAME + i).toList();
+        useTwice(names.toArray(String[]::new));
+        return names;
+    }
+
+    private void useTwice(String... names) {
+        Flux.just(names)
+                .flatMap(name -> Mono.fromSupplier(() -> request(name))
+                        .flatMap(command -> enqueue(backend, command).then(release(command)))
+                        .repeat(1))
+                .then(backend.ping()) // follows the watches
+                .block(PATIENCE);
+    }
+
+    private static long cycle(ZooKeeperLockBackend client, AcquireCommand command) {
+        long token = token(get(enqueue(client, command)));
+        assertThat(get(client.release(command.name(), command.holder()))).isTrue();
+        return token;
+    }
+
+    private static Mono<AttemptResult> enqueue(ZooKeeperLockBackend client, AcquireCommand command) {
+        return client.enqueue(command, PATIENCE);
+    }
+
+    private Mono<Boolean> release(AcquireCommand command) {
+        return backend.release(command.name(), command.holder());
+    }
+
+    private static List<AcquireCommand> requests(List<String> names) {
+        return names.stream().map(ZooKeeperRequestsTest::request).toList();
+    }
+
+    private static AcquireCommand request(String name) {
+        return new AcquireCommand(name, holder(), Duration.ofMinutes(10), 0, 1);
+    }
+
+    private String container(String name) {
+        return chroot + LockQueue.container(name);
+    }
+
+    private List<String> nodes(String name) {
+        return call(() -> admin.getChildren(container(name), false));
+    }
+
+    private long creation(String name) {
+        return server.node(container(name) + "/" + nodes(name).get(0)).stat.getCzxid();
+    }
+
+    private void deleteNode(String name) {
+        delete(container(name) + "/" + nodes(name).get(0));
+    }
+
+    private void delete(String path) {
+        call(() -> {
+            admin.delete(path, -1);
+            return true;
+        });
+    }
+}
