@@ -18,8 +18,11 @@ final class ReplayedLog {
     /** The places of each lock, in their order. */
     private final Map<String, Map<String, Long>> queues = new HashMap<>();
 
-    /** By the tokens, a time before which their holders certainly did not have the lock yet. */
-    private final Map<Long, Long> notBefore = new HashMap<>();
+    /** Grants of different locks can share a token. */
+    private record Turn(String lock, long token) {}
+
+    /** For each turn, a time before which its holder certainly did not have the lock yet. */
+    private final Map<Turn, Long> notBefore = new HashMap<>();
 
     private long time = Long.MIN_VALUE;
 
@@ -37,21 +40,21 @@ final class ReplayedLog {
             Map<String, Long> places = queues.computeIfAbsent(entered.lock(), lock -> new LinkedHashMap<>());
             // a ZooKeeper node that moves to another session is created again, and keeps its place and its token
             places.putIfAbsent(entered.place(), entered.token());
-            noteFirst(places);
+            noteFirst(entered.lock(), places);
         } else if (change instanceof Left left) {
             Map<String, Long> places = queues.getOrDefault(left.lock(), new LinkedHashMap<>());
             places.remove(left.place());
-            noteFirst(places);
+            noteFirst(left.lock(), places);
         }
     }
 
-    private void noteFirst(Map<String, Long> places) {
-        places.values().stream().findFirst().ifPresent(token -> notBefore.putIfAbsent(token, time));
+    private void noteFirst(String lock, Map<String, Long> places) {
+        places.values().stream().findFirst().ifPresent(token -> notBefore.putIfAbsent(new Turn(lock, token), time));
     }
 
     /** Compares a lease that was handed out with what the servers had done by then. */
     Optional<Violation> check(HistoryEntry.Granted grant) {
-        Long since = notBefore.get(grant.token().value());
+        Long since = notBefore.get(new Turn(grant.resource(), grant.token().value()));
         if (since != null && since <= grant.handedOut()) {
             return Optional.empty();
         }

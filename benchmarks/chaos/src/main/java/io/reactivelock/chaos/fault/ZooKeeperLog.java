@@ -140,19 +140,33 @@ final class ZooKeeperLog implements LockLog, AutoCloseable {
         } else if (transaction instanceof SetDataTxn set && set.getPath().equals(MARK)) {
             changes.add(new Marked(Long.parseLong(new String(set.getData(), UTF_8))));
         } else if (transaction instanceof MultiTxn several) {
-            for (Txn one : several.getTxns()) {
-                addOne(number, one, changes);
-            }
+            addSeveral(number, several, changes);
         }
     }
 
-    /** Of several in one transaction, none but these concern places. */
-    private static void addOne(long number, Txn one, List<Change> changes) throws IOException {
-        if (one.getType() == OpCode.create) {
-            CreateTxn created = new CreateTxn();
-            ByteBufferInputStream.byteBuffer2Record(ByteBuffer.wrap(one.getData()), created);
-            add(number, created, changes);
+    /** A node that one transaction deletes and creates again has moved to another session, and keeps its place. */
+    private static void addSeveral(long number, MultiTxn several, List<Change> changes) throws IOException {
+        List<String> deleted = new ArrayList<>();
+        for (Txn one : several.getTxns()) {
+            if (one.getType() == OpCode.error) {
+                return; // the log has the operations before the rejected one, but none took effect
+            }
         }
+        for (Txn one : several.getTxns()) {
+            if (one.getType() == OpCode.create) {
+                CreateTxn created = parse(one, new CreateTxn());
+                deleted.remove(created.getPath());
+                add(number, created, changes);
+            } else if (one.getType() == OpCode.delete) {
+                deleted.add(parse(one, new DeleteTxn()).getPath());
+            }
+        }
+        deleted.forEach(path -> addLeft(path, changes));
+    }
+
+    private static <T extends Record> T parse(Txn one, T record) throws IOException {
+        ByteBufferInputStream.byteBuffer2Record(ByteBuffer.wrap(one.getData()), record);
+        return record;
     }
 
     private static void addLeft(String path, List<Change> changes) {
