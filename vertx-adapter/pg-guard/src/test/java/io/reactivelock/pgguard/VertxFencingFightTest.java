@@ -33,7 +33,7 @@ import reactor.core.publisher.Mono;
  * Two services sell from one stock, one over R2DBC and one over the Vert.x client. Each takes over from the other again and again,
  * and goes on with every token that it ever had.
  */
-@Tag("long")
+@Tag("nightly")
 @Timeout(value = 20, unit = TimeUnit.MINUTES) // tens of thousands of writes, on a busy machine
 class VertxFencingFightTest {
     private static final Duration LONG = Duration.ofMinutes(15);

@@ -15,12 +15,14 @@ import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.testservers.EtcdExtension;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** G1: from the first call on, no thread that must not block is blocked. */
+@Tag("nightly")
 class EtcdBlockingTest implements BlockingCanary {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();

@@ -21,12 +21,14 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** Three members, of which some are killed. */
+@Tag("nightly")
 class EtcdClusterTest {
     @RegisterExtension
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();

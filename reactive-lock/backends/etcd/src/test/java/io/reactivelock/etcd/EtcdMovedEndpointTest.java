@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The address moves between the two members of a cluster. */
-@Tag("long")
+@Tag("nightly")
 class EtcdMovedEndpointTest implements MovedEndpointContract {
     @RegisterExtension
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();

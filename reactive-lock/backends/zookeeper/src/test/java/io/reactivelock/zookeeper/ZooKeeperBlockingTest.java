@@ -15,11 +15,13 @@ import io.reactivelock.testservers.ZooKeeperEnsemble;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** G1: from the first call on, no thread that must not block is blocked. */
+@Tag("nightly")
 class ZooKeeperBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: nothing blocks, from opening a session to closing it")

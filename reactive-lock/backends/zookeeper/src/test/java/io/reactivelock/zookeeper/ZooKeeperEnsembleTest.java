@@ -25,7 +25,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /** Three servers, of which one fails. */
-@Tag("long")
+@Tag("nightly")
 class ZooKeeperEnsembleTest {
     @Test
     @DisplayName(

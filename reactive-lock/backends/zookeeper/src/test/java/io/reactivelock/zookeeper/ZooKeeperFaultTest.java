@@ -32,7 +32,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.core.publisher.Mono;
 
 /** What the network does to requests, seen by a backend behind a proxy; the fixture's own connection is direct. */
-@Tag("long")
+@Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
 class ZooKeeperFaultTest implements NetworkFaultContract {
     @RegisterExtension

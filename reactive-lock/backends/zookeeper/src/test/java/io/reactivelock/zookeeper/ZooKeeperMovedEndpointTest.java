@@ -14,7 +14,7 @@ import org.apache.zookeeper.Testable;
 import org.junit.jupiter.api.Tag;
 
 /** The address moves between the two members of an ensemble. */
-@Tag("long")
+@Tag("nightly")
 class ZooKeeperMovedEndpointTest implements MovedEndpointContract {
     /** A member that loses its quorum closes its connections, instead of rejecting writes. */
     @Override

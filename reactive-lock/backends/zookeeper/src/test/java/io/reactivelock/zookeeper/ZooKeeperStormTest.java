@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Three servers that die, the leader first of all, and connections that are cut, refused or silent, in a {@link LockStorm}. */
-@Tag("long")
+@Tag("nightly")
 class ZooKeeperStormTest {
     @Test
     @Timeout(3_600)
