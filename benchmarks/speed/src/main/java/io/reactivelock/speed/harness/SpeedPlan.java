@@ -55,7 +55,7 @@ public record SpeedPlan(
             List.of(Subject.REDISSON),
             3,
             Duration.ofSeconds(4),
-            8,
+            6,
             Duration.ofMillis(200),
             2_000,
             100_000,
