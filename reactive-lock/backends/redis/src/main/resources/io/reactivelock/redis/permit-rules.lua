@@ -1,4 +1,5 @@
--- All permit commands beyond the fast path of permits.lua. Returns the function that executes one command.
+-- All permit commands beyond the fast path of permits.lua. Returns two functions: one executes a command, and
+-- the other a series of commands on one name.
 --
 -- The value of a name's key. Moments are server times in µs, and have 16 digits, so they compare as strings.
 --   <last token>-<released by>                                 all permits are free
@@ -86,9 +87,12 @@ local function remove_lease(lock, holder)
   return lease_end, count, token
 end
 
+local lease_ends = {} -- by lease time, because formatting a number is slow
+
 -- Adds a lease, and returns its end.
 local function add_lease(lock, holder, count, lease_time, token)
-  local lease_end = format('%.0f', time + lease_time * 1000)
+  local lease_end = lease_ends[lease_time] or format('%.0f', time + lease_time * 1000)
+  lease_ends[lease_time] = lease_end
   if lock.leases == '' or lock.earliest_end ~= '' and lease_end < lock.earliest_end then
     lock.earliest_end = lease_end
   end
@@ -216,11 +220,13 @@ local function parse_attempt(holder, terms)
   }
 end
 
+local arrivals = 0 -- keeps the waiters of a batch in order, although they all arrive at the same time
+
 local function enqueue(lock, request)
   local interval, claim, listener = match(request.waiting, '^(%d+) (%d+) (%d %S+)$')
   local details = table.concat({request.count, request.floor, claim, request.retention, listener}, ' ')
-  lock.contended = true
-  return queue.enqueue(lock.key, request.holder, time, interval, MAX_PLACE, details)
+  lock.contended, arrivals = true, arrivals + 1
+  return queue.enqueue(lock.key, request.holder, time + arrivals, interval, MAX_PLACE, details)
 end
 
 local function grant(lock, request, count, token)
@@ -314,6 +320,52 @@ local function execute(key, value, holder, command)
   return attempt(lock, parse_attempt(holder, command))
 end
 
+-- Grants permits without storing them, if they are free and the holder is new. Returns the token.
+local function grant_if_free(lock, holder, request)
+  local token = (lock.taken == 0 or lock.limit == request.limit) and lock.taken + request.count <= request.limit
+    and not find_lease(lock, holder) and queue.next_token(lock.token, request.floor, 1)
+  if token then
+    lock.token, lock.limit = token, request.limit
+    lock.expiry = math.max(lock.expiry or 0, request.lease_time + request.retention)
+    add_lease(lock, holder, request.count, request.lease_time, token)
+  end
+  return token
+end
+
+local contended_key -- has waiters, so the rest of the batch tries no series on it
+
+-- Executes the commands on one name from ARGV[first] on, and stores their result with a single write. Stops before the
+-- first command that is neither a plain release nor a plain grant. Returns the replies.
+local function execute_series(key, value, first)
+  local lock, replies, terms, request = key ~= contended_key and read(key, value), {}, nil, nil
+  if not lock or lock.contended then
+    contended_key = key
+    return replies
+  end
+  for i = first, #ARGV do
+    local holder, command, reply = sub(ARGV[i], 1, 16), sub(ARGV[i], 17), nil
+    if KEYS[i] ~= key then
+      break
+    elseif #command == 1 and remove_lease(lock, holder) then
+      lock.released_by, reply = holder, '1'
+    elseif command == terms or find(command, '^%d') then
+      terms, request = command, command == terms and request or parse_attempt(nil, command)
+      reply = grant_if_free(lock, holder, request)
+    end
+    if not reply then
+      break
+    end
+    replies[#replies + 1] = reply
+  end
+  if #replies > 0 then
+    write(lock, lock.expiry)
+  end
+  return replies
+end
+
 return function(key, value, holder, command)
   return queue.reply_line(pcall(execute, key, value, holder, command))
+end, function(key, value, first)
+  local succeeded, replies = pcall(execute_series, key, value, first)
+  return succeeded and replies or {} -- nothing was stored; each command then reports its own error
 end

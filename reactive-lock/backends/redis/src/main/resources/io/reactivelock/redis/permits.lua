@@ -17,9 +17,10 @@ local try, sub = redis.pcall, string.sub
 local replies = {}
 local time                 -- server time in µs, 16 digits; read once per batch
 local terms, lease, expiry -- the last terms for a free name, and their lease and key expiry; nil with a token floor
-local execute              -- permit-rules.lua, once it is needed
+local execute, series      -- permit-rules.lua, once it is needed
 
-for i = 1, #ARGV do
+while #replies < #ARGV do
+  local i = #replies + 1
   local key, command = KEYS[i], ARGV[i]
   local holder, value, reply = sub(command, 1, 16), try('GET', key), '1'
   local is_sole_release = #command == 17 and value and #value > 66
@@ -40,8 +41,13 @@ for i = 1, #ARGV do
         time .. '+' .. (value and sub(value, 18) or '................') .. holder .. lease).err then
       reply = time
     else
-      execute = execute or loadfile('permit-rules.lua')(time)
-      reply = execute(key, value, holder, sub(command, 17))
+      if not execute then
+        execute, series = loadfile('permit-rules.lua')(time)
+      end
+      for offset, line in ipairs(KEYS[i + 1] == key and series(key, value, i) or {}) do
+        replies[i + offset - 1] = line
+      end
+      reply = replies[i] or execute(key, value, holder, sub(command, 17))
     end
   end
   replies[i] = reply
