@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -42,6 +43,7 @@ final class ClusterWaiters {
     private static final Duration LONGEST_TICK = Duration.ofSeconds(1);
 
     private final Map<Holder, Waiter> waiters = new ConcurrentHashMap<>();
+    private final AtomicInteger pendingAttempts = new AtomicInteger();
     private final ScriptBackend locks;
     private final NodeHeartbeats heartbeats;
     private final LocalTurns turns;
@@ -83,15 +85,27 @@ final class ClusterWaiters {
 
     Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         return Mono.defer(() -> {
-            int stretch = turns.hasListener() ? Math.min(1 + waiters.size() / CHECKS_PER_INTERVAL, MAX_STRETCH) : 1;
-            return locks.attempt(command, checkInterval, stretch).map(reply -> {
-                if (reply instanceof Queued queued) {
-                    return onQueued(command, checkInterval, stretch, queued);
-                }
-                forget(command.holder());
-                return reply;
-            });
+            int stretch = stretch(pendingAttempts.getAndIncrement());
+            return locks.attempt(command, checkInterval, stretch)
+                    .map(reply -> onReply(command, checkInterval, stretch, reply))
+                    .doFinally(end -> pendingAttempts.decrementAndGet());
         });
+    }
+
+    /** Counts pending attempts too, or a burst of new waiters would get short intervals and return together. */
+    private int stretch(int pending) {
+        int queued = waiters.size();
+        return queued >= CHECKS_PER_INTERVAL && turns.hasListener()
+                ? Math.min(1 + (queued + pending) / CHECKS_PER_INTERVAL, MAX_STRETCH)
+                : 1;
+    }
+
+    private AttemptResult onReply(AcquireCommand command, Duration checkInterval, int stretch, AttemptResult reply) {
+        if (reply instanceof Queued queued) {
+            return onQueued(command, checkInterval, stretch, queued);
+        }
+        forget(command.holder());
+        return reply;
     }
 
     /** Returns the reply for the client, which would ask again after any remaining time that it is told. */
