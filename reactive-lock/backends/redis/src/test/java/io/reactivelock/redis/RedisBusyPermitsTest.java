@@ -9,18 +9,18 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.testservers.RedisServer;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
-import java.util.List;
-import java.util.Map;
-import java.util.Random;
-import java.util.Collections;
-import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /** More callers than permits, which they release at once. */
@@ -76,12 +76,15 @@ class RedisBusyPermitsTest {
     @DisplayName("a batch stores a series of releases and grants with one write")
     void writesOnce() {
         run("a", List.of(attempt(0, 1, LIMIT, false), attempt(1, 1, LIMIT, false)));
-        List<String> series = List.of(id(0) + "-", attempt(2, 1, LIMIT, false), id(1) + "-", attempt(3, 7, LIMIT, false));
+        List<String> series =
+                List.of(id(0) + "-", attempt(2, 1, LIMIT, false), id(1) + "-", attempt(3, 7, LIMIT, false));
 
-        Map<String, Long> cost = fixture.cost(() -> assertThat(run("a", series)).allMatch(reply -> reply.matches("\\d+")));
+        Map<String, Long> cost =
+                fixture.cost(() -> assertThat(run("a", series)).allMatch(reply -> reply.matches("\\d+")));
 
         assertThat(cost).containsEntry("get", 1L);
-        assertThat(cost.getOrDefault("set", 0L) + cost.getOrDefault("psetex", 0L)).isEqualTo(1);
+        assertThat(cost.getOrDefault("set", 0L) + cost.getOrDefault("psetex", 0L))
+                .isEqualTo(1);
     }
 
     @Test
@@ -89,7 +92,8 @@ class RedisBusyPermitsTest {
     void batchEqualsSingleCommands() {
         Random random = new Random(1);
         for (int round = 0; round < 60; round++) {
-            List<String> commands = Stream.generate(() -> anyCommand(random)).limit(30).toList();
+            List<String> commands =
+                    Stream.generate(() -> anyCommand(random)).limit(30).toList();
             String single = "single" + round;
             List<String> expected = commands.stream()
                     .flatMap(command -> run(single, List.of(command)).stream())
@@ -104,7 +108,8 @@ class RedisBusyPermitsTest {
     void queuesABatchInOrder() {
         run("a", List.of(attempt(0, LIMIT, LIMIT, false), attempt(2, LIMIT, LIMIT, true), attempt(1, 1, LIMIT, true)));
 
-        assertThat(fixture.redis().zrange(fixture.lockKey("a") + ":permits:wait", 0, -1)).containsExactly(id(2), id(1));
+        assertThat(fixture.redis().zrange(fixture.lockKey("a") + ":permits:wait", 0, -1))
+                .containsExactly(id(2), id(1));
     }
 
     @Test
@@ -146,10 +151,14 @@ class RedisBusyPermitsTest {
 
     /** Replaces each token by its rank, and removes times. */
     private static List<String> withRanks(List<String> replies) {
-        List<String> tokens =
-                replies.stream().filter(reply -> reply.matches("\\d{16}")).distinct().sorted().toList();
+        List<String> tokens = replies.stream()
+                .filter(reply -> reply.matches("\\d{16}"))
+                .distinct()
+                .sorted()
+                .toList();
         return replies.stream()
-                .map(reply -> tokens.contains(reply) ? "token " + tokens.indexOf(reply) : reply.replaceAll("^([bq]).*", "$1"))
+                .map(reply ->
+                        tokens.contains(reply) ? "token " + tokens.indexOf(reply) : reply.replaceAll("^([bq]).*", "$1"))
                 .toList();
     }
 
