@@ -55,7 +55,7 @@ final class RenewalNotices {
     }
 
     private void publish() {
-        for (String channel : byChannel.keySet()) {
+        for (String channel : List.copyOf(byChannel.keySet())) {
             Message message = byChannel.remove(channel);
             if (message != null) {
                 NodePublisher.publish(
