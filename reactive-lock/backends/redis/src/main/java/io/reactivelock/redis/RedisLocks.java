@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -55,7 +56,8 @@ final class RedisLocks extends ScriptBackend {
         this.connections = connections;
         this.renewals =
                 new RedisRenewals(scripts.renew(), batcher.keys, connections.renewalsMaster, connections.renewals);
-        this.permits = new RedisPermits(connections, options, channel + ":permits", Mono.defer(this::ping));
+        this.permits = new RedisPermits(
+                connections, options, channel + ":permits", Mono.defer(this::ping), Schedulers.parallel());
         this.retentionDigits =
                 String.format(Locale.ROOT, "%07d", options.retention().toSeconds());
     }

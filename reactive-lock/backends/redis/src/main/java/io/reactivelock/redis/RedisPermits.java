@@ -18,7 +18,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
+import reactor.core.scheduler.Scheduler;
 
 /** The permits of one key prefix, on {@code permits.lua}. They share the connections of the locks. */
 final class RedisPermits extends ScriptBackend implements WaitQueue {
@@ -33,12 +33,12 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
     /** Null for a polling backend. */
     private final @Nullable RedisSignals signals;
 
-    RedisPermits(RedisConnections connections, RedisOptions options, String channel, Mono<Void> ping) {
+    RedisPermits(RedisConnections connections, RedisOptions options, String channel, Mono<Void> ping, Scheduler timer) {
         super(connections, options, ScriptKeys.ofPermits(connections.discovered, options.keyPrefix()), SCRIPT, channel);
         this.renewals = new CommandBatcher(connections.renewals, connections.renewalsMaster, batcher.keys, SCRIPT);
         this.ping = ping;
         LocalTurns turns = new LocalTurns();
-        this.lines = new PermitLines(turns, Schedulers.parallel());
+        this.lines = new PermitLines(turns, timer);
         this.signals = connections.pubSub == null
                 ? null
                 : new RedisSignals(connections.pubSub, channel, options.replicas() != null, turns, message -> false);

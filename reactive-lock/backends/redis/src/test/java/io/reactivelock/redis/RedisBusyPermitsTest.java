@@ -1,17 +1,19 @@
 package io.reactivelock.redis;
 
 import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spi.DelegatingLockBackend;
+import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.RedisServer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** More callers than permits, which they release at once. */
 class RedisBusyPermitsTest {
@@ -45,12 +48,23 @@ class RedisBusyPermitsTest {
     @Test
     @DisplayName("F13: 64 callers of one client for 8 permits bypass the queue in Redis")
     void bypassesTheQueue() {
-        // A slow machine makes callers wait so long that they join the queue, so one good round is enough.
-        await("at most a quarter of a round's cycles has a hand-off", () -> {
-            Runnable round = () ->
-                    get(Flux.range(0, 1_000).flatMap(i -> cycle(busy, 1), 64).count());
-            return fixture.cost(round).getOrDefault("publish", 0L) <= 250;
+        // With a clock that stands still, no caller on a slow machine waits so long that it joins the queue.
+        RedisConnections connections = RedisConnections.of(fixture.client);
+        LockBackend permits = new RedisPermits(
+                connections, RedisOptions.DEFAULTS, "wake", Mono.empty(), VirtualTimeScheduler.create());
+        LockClient client = LockClient.create(new DelegatingLockBackend(fixture.otherBackend()) {
+            @Override
+            public Optional<LockBackend> permits() {
+                return Optional.of(permits);
+            }
         });
+        Flux<Boolean> cycles = Flux.range(0, 1_000).flatMap(i -> cycle(client, 1), 64);
+        get(cycles.count()); // subscribes to the signals
+
+        Map<String, Long> cost = fixture.cost(() -> get(cycles.count()));
+
+        assertThat(cost.getOrDefault("publish", 0L)).isLessThanOrEqualTo(250);
+        client.close().then(connections.close()).block(PATIENCE);
     }
 
     @Test
