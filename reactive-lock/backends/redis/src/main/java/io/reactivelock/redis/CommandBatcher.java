@@ -183,7 +183,7 @@ final class CommandBatcher {
     private void retire(Shortcut last) {
         shortcut = null;
         if (!last.pending.isEnded()) {
-            last.pending.markRepeated();
+            last.pending.markRepeated(last);
             waiting.addFirst(last.pending);
         }
     }

@@ -132,6 +132,9 @@ final class LockCommand<T> extends Mono<T> {
         private volatile Object state = NEW;
         private volatile boolean repeated;
 
+        /** A shortcut that may still wait in Lettuce's queue, although the command has moved on to a batch. */
+        private volatile @Nullable Shortcut overtaken;
+
         private Pending(LockCommand<T> command, CoreSubscriber<? super T> subscriber) {
             this.command = command;
             this.subscriber = subscriber;
@@ -148,6 +151,15 @@ final class LockCommand<T> extends Mono<T> {
         public void cancel() {
             if (STATE.getAndSet(this, ENDED) instanceof RedisCall call) {
                 call.loseInterest();
+            }
+            withdrawShortcut();
+        }
+
+        /** Keeps Lettuce from sending the shortcut after a reconnect, when no caller would own its grant. (A3) */
+        private void withdrawShortcut() {
+            Shortcut shortcut = overtaken;
+            if (shortcut != null) {
+                shortcut.loseInterest();
             }
         }
 
@@ -173,6 +185,12 @@ final class LockCommand<T> extends Mono<T> {
         /** Notes that an earlier call may have run the command, so that a call that fails to leave proves nothing. */
         void markRepeated() {
             repeated = true;
+        }
+
+        /** Notes that the command is repeated, with or without a reply to its shortcut. */
+        void markRepeated(Shortcut shortcut) {
+            overtaken = shortcut;
+            markRepeated();
         }
 
         /** Delivers this command's line of the reply. */
@@ -205,6 +223,7 @@ final class LockCommand<T> extends Mono<T> {
 
         void fail(Throwable error) {
             if (end()) {
+                withdrawShortcut();
                 try {
                     Throwable reason = repeated ? RedisErrors.ofRepeat(error) : error;
                     subscriber.onError(command.batcher.failure(command.lockName, reason));

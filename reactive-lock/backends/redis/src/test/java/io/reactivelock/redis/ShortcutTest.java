@@ -209,7 +209,7 @@ class ShortcutTest {
     }
 
     @Test
-    @DisplayName("A4: a repeat that cannot be sent is an unknown outcome, because its shortcut may have run")
+    @DisplayName("A3, A4: a repeat that cannot be sent is an unknown outcome, and its shortcut is not sent again")
     void repeatWithoutConnection() {
         proxy.swallowReplies();
         CompletableFuture<AttemptResult> attempt =
@@ -224,6 +224,12 @@ class ShortcutTest {
         assertThatExceptionOfType(LockBackendException.class)
                 .isThrownBy(() -> get(Mono.fromFuture(attempt)))
                 .matches(e -> e.kind() == Kind.UNKNOWN);
+
+        fixture.redis().del(fixture.lockKey("a"));
+        proxy.heal();
+        get(untilAnswered(backend.tryAcquire(command("b", holder()))));
+
+        assertThat(fixture.isHeld("a")).isFalse();
     }
 
     @Test
