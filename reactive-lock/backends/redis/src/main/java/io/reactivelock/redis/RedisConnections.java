@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
@@ -40,6 +41,10 @@ final class RedisConnections {
 
     final MasterCheck commandsMaster;
     final MasterCheck renewalsMaster;
+
+    /** Runs the alarms of all backends on these connections. */
+    final Scheduler timer = Alarm.newTimer();
+
     private final Mono<Void> close;
 
     /**
@@ -152,6 +157,7 @@ final class RedisConnections {
     }
 
     private Mono<Void> closeConnections() {
+        timer.dispose();
         commandsMaster.stop();
         renewalsMaster.stop();
         return Mono.whenDelayError(commands.close(), renewals.close(), pubSub == null ? Mono.empty() : pubSub.close());

@@ -20,7 +20,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -54,10 +53,9 @@ final class RedisLocks extends ScriptBackend {
                 scripts.lock(),
                 options.keyPrefix() + ":wake:" + UUID.randomUUID().toString().replace("-", ""));
         this.connections = connections;
-        this.renewals =
-                new RedisRenewals(scripts.renew(), batcher.keys, connections.renewalsMaster, connections.renewals);
-        this.permits = new RedisPermits(
-                connections, options, channel + ":permits", Mono.defer(this::ping), Schedulers.parallel());
+        this.renewals = new RedisRenewals(scripts.renew(), batcher.keys, connections);
+        this.permits =
+                new RedisPermits(connections, options, channel + ":permits", Mono.defer(this::ping), connections.timer);
         this.retentionDigits =
                 String.format(Locale.ROOT, "%07d", options.retention().toSeconds());
     }

@@ -16,7 +16,6 @@ import java.util.stream.Collectors;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** Renews many leases with few calls of {@code renew.lua}. A failed call does not affect the others. */
 final class RedisRenewals {
@@ -29,15 +28,12 @@ final class RedisRenewals {
     private final LazyConnection<?> source;
     private final RenewalNotices notices;
 
-    /**
-     * @param source provides the connection for renewals
-     */
-    RedisRenewals(RedisScript script, ScriptKeys keys, MasterCheck master, LazyConnection<?> source) {
+    RedisRenewals(RedisScript script, ScriptKeys keys, RedisConnections connections) {
         this.script = script;
         this.keys = keys;
-        this.master = master;
-        this.source = source;
-        this.notices = new RenewalNotices(source, Schedulers.parallel());
+        this.master = connections.renewalsMaster;
+        this.source = connections.renewals;
+        this.notices = new RenewalNotices(source, connections.timer);
     }
 
     /** Sends all calls at once, so that a silent node delays only its own leases. */

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * The queue of the locks. Idle waiters rely on the client's heartbeat on a single master, and on {@link ClusterWaiters}
@@ -28,7 +27,7 @@ final class RedisWaitQueue implements WaitQueue {
         this.locks = locks;
         this.hasLegacyKeys = locks.options.legacyKeyPrefix() != null;
         LocalTurns turns = new LocalTurns();
-        Scheduler timer = Schedulers.parallel();
+        Scheduler timer = connections.timer;
         this.cluster = connections.topology == RedisTopology.CLUSTER && !hasLegacyKeys
                 ? new ClusterWaiters(
                         locks, new NodeHeartbeats(connections.renewals, locks.channel, timer), turns, timer)

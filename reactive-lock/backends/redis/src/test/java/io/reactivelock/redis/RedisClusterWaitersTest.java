@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -67,6 +68,7 @@ class RedisClusterWaitersTest {
     private final Holder owner = holder();
     private final Holder waiter = holder();
     private final Queue<WaitSignal> signals = new ConcurrentLinkedQueue<>();
+    private final CompletableFuture<WaitSignal> turn = new CompletableFuture<>();
     private final Disposable.Composite running = Disposables.composite();
     private RedisLockBackend holding;
     private RedisLockBackend waiting;
@@ -212,6 +214,24 @@ class RedisClusterWaitersTest {
         await("it has the lock", () -> get(waiting.enqueue(command(name, waiter, LONG), CHECK)) instanceof Granted);
     }
 
+    @Test
+    @DisplayName("G6: the end of a lease wakes a quiet waiter while the application fills the shared pool")
+    void ignoresAFullPool() {
+        addManyWaiters();
+        listen();
+        awaitQuietBehindAShortLease();
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        for (int i = 0; i < Schedulers.DEFAULT_POOL_SIZE; i++) {
+            Schedulers.parallel().schedule(done::join);
+        }
+
+        try {
+            assertThat(turn).succeedsWithin(PATIENCE);
+        } finally {
+            done.complete(null);
+        }
+    }
+
     /** Starts again if the machine was so slow that too little of the lease was left. */
     private String awaitQuietBehindAShortLease() {
         return get(Mono.defer(() -> {
@@ -266,7 +286,12 @@ class RedisClusterWaitersTest {
     }
 
     private void listen() {
-        running.add(waiting.signals().subscribe(signals::add));
+        running.add(waiting.signals().subscribe(signal -> {
+            signals.add(signal);
+            if (signal.equals(new WaitSignal.Turn(waiter))) {
+                turn.complete(signal);
+            }
+        }));
         await("it listens", () -> signals.contains(new WaitSignal.Recheck()));
     }
 
