@@ -104,7 +104,7 @@ class RedisClusterWaitersTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("nightly")
     @DisplayName("F12: idle waiters on all nodes cost at most 100 calls per second, over more than a lease time")
     void costsFewCalls() {
         get(Mono.fromCallable(this::callsInFiveSeconds)
