@@ -114,9 +114,12 @@ final class Places {
 
     private Mono<LockQueue> enter(Place place) {
         String prefix = place.container() + "/" + LockNode.prefix(place.holder());
-        return Mono.defer(() -> vacancies.isExpected(place.container())
-                        ? enterVacant(place, prefix)
-                        : enterAndRead(place, () -> requests.createNode(prefix)))
+        return Mono.defer(() -> {
+                    LoneNode predecessor = vacancies.predecessor(place.container());
+                    return predecessor == null
+                            ? enterAndRead(place, () -> requests.createNode(prefix))
+                            : enterVacant(place, prefix, predecessor);
+                })
                 .onErrorResume(error -> {
                     if (error instanceof NodeExistsException) {
                         // An exhausted counter has repeated the name of an earlier node of this holder.
@@ -127,7 +130,7 @@ final class Places {
     }
 
     /** Enters a container that is probably empty. Reads the queue only if the node's number does not prove that. */
-    private Mono<LockQueue> enterVacant(Place place, String prefix) {
+    private Mono<LockQueue> enterVacant(Place place, String prefix, LoneNode predecessor) {
         long sentAt = life.now();
         return Mono.fromFuture(writes.createNode(place.container(), prefix), true)
                 .flatMap(created -> {
@@ -136,7 +139,8 @@ final class Places {
                         return replace(place, created);
                     }
                     entered(place, node, created, sentAt);
-                    return node.isInSequence() && vacancies.provesFirst(place.container(), lone(node, created))
+                    return node.isInSequence()
+                                    && vacancies.provesFirst(place.container(), predecessor, lone(node, created))
                             ? Mono.just(alone(place, node, created))
                             : queue(place.lockName());
                 });

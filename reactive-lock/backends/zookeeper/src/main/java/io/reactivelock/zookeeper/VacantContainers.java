@@ -63,16 +63,24 @@ final class VacantContainers implements Watcher {
         }
     }
 
-    /** Returns whether {@link #provesFirst} will probably succeed for the container's next node. */
-    synchronized boolean isExpected(String container) {
+    /** Returns the container's last node if {@link #provesFirst} will probably succeed for the next one, or null. */
+    synchronized @Nullable LoneNode predecessor(String container) {
         Series series = containers.get(container);
-        return series != null && series.containerCreated != UNWATCHED;
+        return series != null && series.containerCreated != UNWATCHED ? series.last : null;
     }
 
-    /** Returns true if the container was certainly empty when the node was created. Otherwise forgets the container. */
-    synchronized boolean provesFirst(String container, LoneNode node) {
+    /**
+     * Returns true if the container was certainly empty when the node was created. Otherwise forgets the container.
+     *
+     * @param predecessor the result of {@link #predecessor} before the node was requested. A node that went later may
+     *     have stored a raised token in between
+     */
+    synchronized boolean provesFirst(String container, LoneNode predecessor, LoneNode node) {
         Series series = containers.get(container);
-        if (series != null && series.containerCreated <= series.last.transaction && series.isContinuedBy(node)) {
+        if (series != null
+                && series.last.equals(predecessor)
+                && series.containerCreated <= predecessor.transaction
+                && series.isContinuedBy(node)) {
             return true;
         }
         containers.remove(container);

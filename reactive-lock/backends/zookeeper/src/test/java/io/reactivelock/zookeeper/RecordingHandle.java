@@ -19,10 +19,13 @@ import org.apache.zookeeper.data.ACL;
 @SuppressWarnings("try") // inherits a close() that can be interrupted
 final class RecordingHandle extends ZooKeeper {
     private final Consumer<String> sent;
+    private final Runnable afterCreate;
 
-    RecordingHandle(String address, int timeout, Watcher watcher, Consumer<String> sent) throws IOException {
+    RecordingHandle(String address, int timeout, Watcher watcher, Consumer<String> sent, Runnable afterCreate)
+            throws IOException {
         super(address, timeout, watcher, withoutWatchReset());
         this.sent = sent;
+        this.afterCreate = afterCreate;
     }
 
     /** An application can choose this. The servers then do not report the changes that a disconnected client missed. */
@@ -37,6 +40,7 @@ final class RecordingHandle extends ZooKeeper {
             String path, byte[] data, List<ACL> acl, CreateMode mode, Create2Callback reply, Object context) {
         sent.accept("create");
         super.create(path, data, acl, mode, reply, context);
+        afterCreate.run();
     }
 
     @Override

@@ -25,7 +25,9 @@ import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.zookeeper.CreateMode;
@@ -49,10 +51,15 @@ class ZooKeeperRequestsTest {
     private static StandaloneServer server;
 
     private final List<String> sent = new CopyOnWriteArrayList<>();
+    private final AtomicReference<Runnable> afterCreate = new AtomicReference<>(() -> {});
     private final String chroot = "/" + holder();
     private final TcpProxy proxy = TcpProxy.to(StandaloneServer.HOST, server.port());
-    private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create((timeout, watcher) ->
-                    new RecordingHandle(proxy.host() + ":" + proxy.port() + chroot, timeout, watcher, sent::add))
+    private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create((timeout, watcher) -> new RecordingHandle(
+                    proxy.host() + ":" + proxy.port() + chroot,
+                    timeout,
+                    watcher,
+                    sent::add,
+                    () -> afterCreate.getAndSet(() -> {}).run()))
             .sessionTimeout(SESSION);
     private final ZooKeeperLockBackend other =
             ZooKeeperLockBackend.create(server.address() + chroot).sessionTimeout(SESSION);
@@ -121,6 +128,27 @@ class ZooKeeperRequestsTest {
         for (int i = 1; i <= 4; i++) {
             assertThat(cycle(backend, request(NAME))).isEqualTo(raised + i);
         }
+    }
+
+    @Test
+    @DisplayName("D1: a thread that pauses after its create notices a token that was raised during the pause")
+    void noticesATokenRaisedDuringAPause() throws Exception {
+        useTwice(NAME);
+        CompletableFuture<Void> raising = new CompletableFuture<>();
+        CompletableFuture<Void> created = new CompletableFuture<>();
+        afterCreate.set(() -> {
+            created.complete(null);
+            raising.join();
+        });
+        AcquireCommand raiser = new AcquireCommand(NAME, holder(), PATIENCE, 1L << 60, 1);
+        CompletableFuture<Long> raised = CompletableFuture.supplyAsync(() -> cycle(backend, raiser));
+        created.get();
+        afterCreate.set(() -> {
+            raising.complete(null);
+            raised.join();
+        });
+
+        assertThat(cycle(backend, request(NAME))).isGreaterThan(raised.get());
     }
 
     @Test
