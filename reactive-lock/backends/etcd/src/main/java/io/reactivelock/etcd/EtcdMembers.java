@@ -67,12 +67,17 @@ final class EtcdMembers {
 
     /** Works like {@link #call}, but passes on the errors of gRPC. */
     <Q, R> Mono<R> send(MethodDescriptor<Q, R> method, Q request) {
-        return retried(Mono.create(sink -> {
+        return retried(sendOnce(method, request));
+    }
+
+    /** Works like {@link #send}, but leaves the retries to the caller. */
+    <Q, R> Mono<R> sendOnce(MethodDescriptor<Q, R> method, Q request) {
+        return Mono.create(sink -> {
             Connection connection = new Connection();
             ClientCall<Q, R> call = connection.newCall(method, timedOptions());
             ClientCalls.asyncUnaryCall(call, request, new Reply<>(sink, connection.onError(sink::error)));
             sink.onCancel(() -> call.cancel("cancelled", null));
-        }));
+        });
     }
 
     /** Sends requests on one stream and emits their replies. */

@@ -99,9 +99,12 @@ final class TxnBatcher {
         synchronized (this) {
             inFlight.add(batch);
         }
+        // A retry of the whole request would repeat the parts that were cancelled meanwhile. (A3)
+        Mono<TxnResponse> call = batch.isCombined()
+                ? members.sendOnce(KVGrpc.getTxnMethod(), request)
+                : members.send(KVGrpc.getTxnMethod(), request);
         // The gRPC context of this thread belongs to one caller. Its deadline must not cancel the others.
-        Context.ROOT.run(() -> batch.sent(members.send(KVGrpc.getTxnMethod(), request)
-                .doOnCancel(() -> ended(batch))
+        Context.ROOT.run(() -> batch.sent(call.doOnCancel(() -> ended(batch))
                 .subscribe(reply -> replied(batch, reply), error -> failed(batch, error))));
     }
 
@@ -112,11 +115,15 @@ final class TxnBatcher {
 
     private void failed(TxnBatch batch, Throwable error) {
         ended(batch);
-        if (batch.isCombined() && EtcdErrors.wasRejectedWhole(error)) {
+        if (batch.isCombined() && hadNoEffect(error)) {
             batch.split().forEach(this::start);
         } else {
             batch.fail(error);
         }
+    }
+
+    private static boolean hadNoEffect(Throwable error) {
+        return EtcdErrors.wasRejectedWhole(error) || EtcdErrors.wasNotSent(error) || EtcdErrors.isOldToken(error);
     }
 
     /** Runs before the delivery, so that a slow subscriber does not delay the open batch. Idempotent. */

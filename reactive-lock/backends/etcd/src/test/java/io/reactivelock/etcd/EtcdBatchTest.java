@@ -16,6 +16,7 @@ import io.etcd.jetcd.api.LeaseGrpc;
 import io.etcd.jetcd.api.LeaseRevokeRequest;
 import io.etcd.jetcd.api.MaintenanceGrpc;
 import io.etcd.jetcd.api.TxnRequest;
+import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
@@ -73,8 +74,8 @@ class EtcdBatchTest {
         channel = ManagedChannelBuilder.forAddress(server.host(), server.port())
                 .usePlaintext()
                 .build();
-        backend = EtcdLockBackend.create(List.of(ClientInterceptors.intercept(channel, calls)))
-                .replyTimeout(PATIENCE);
+        Channel member = ClientInterceptors.intercept(channel, calls);
+        backend = EtcdLockBackend.create(List.of(member, member)).replyTimeout(PATIENCE);
         backend.start(time);
         List<AcquireCommand> commands = commands(attempts + TxnBatcher.MAX_IN_FLIGHT);
         commands.forEach(command -> get(backend.tryAcquire(command)));
@@ -216,6 +217,23 @@ class EtcdBatchTest {
         assertThat(calls.cancelled).hasValue(0);
         attempts.get(2).cancel(false);
         assertThat(calls.cancelled).hasValue(1);
+    }
+
+    @Test
+    @DisplayName("A3: the next member gets a batch without the attempts that were cancelled meanwhile")
+    void repeatsNoCancelledAttempt() {
+        open(shared, 3);
+        occupyAttempts();
+        CompletableFuture<Void> rejection = calls.rejectNext();
+        List<AcquireCommand> commands = commands(3);
+        List<CompletableFuture<AttemptResult>> attempts = attempt(commands);
+        time.advanceTimeBy(MAX_DELAY);
+
+        attempts.get(0).cancel(true);
+        rejection.complete(null);
+
+        assertThat(results(attempts.subList(1, 3))).hasOnlyElementsOfType(Granted.class);
+        assertThat(fixture.stored(commands.get(0).name())).isEmpty();
     }
 
     @Test
