@@ -7,10 +7,12 @@ import io.reactivelock.testservers.RedisServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @DisplayName("Through every adapter, locks are taken and given back")
+@Tag("nightly")
 class AdapterTest {
     private static RedisServer server;
 

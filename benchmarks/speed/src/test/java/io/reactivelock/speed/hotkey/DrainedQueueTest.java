@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.speed.subject.Subject;
 import io.reactivelock.testservers.RedisServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("nightly")
 class DrainedQueueTest {
     /**
      * One call hands over, and another one may extend. On a busy machine some waiters ask late, and the heartbeats that are taken off are

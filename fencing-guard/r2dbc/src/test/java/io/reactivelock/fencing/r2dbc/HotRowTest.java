@@ -25,7 +25,7 @@ import reactor.core.publisher.Mono;
  * ./mvnw -pl fencing-guard -am test -Dtest=HotRowTest -Dsurefire.failIfNoSpecifiedTests=false -Dhotrow.writes=19200
  * }</pre>
  */
-@Tag("long")
+@Tag("nightly")
 class HotRowTest {
     private static final int MOST_WRITERS = 64;
     /** The same number for each writer, however many they are. */

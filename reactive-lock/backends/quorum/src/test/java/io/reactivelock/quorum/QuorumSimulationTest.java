@@ -6,9 +6,11 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Histories that differ in their seed. More of them with {@code -Dreactivelock.seeds=1000000}. */
+@Tag("nightly")
 class QuorumSimulationTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 300);
 

@@ -6,9 +6,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Histories that differ in their seed. More of them with {@code -Dreactivelock.seeds=100000}. */
+@Tag("nightly")
 class QuorumWaitTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 100);
 

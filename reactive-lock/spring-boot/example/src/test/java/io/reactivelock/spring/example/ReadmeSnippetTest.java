@@ -20,6 +20,7 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
@@ -32,6 +33,7 @@ import reactor.core.publisher.Mono;
 
 /** The lines of the README as they stand, in an application that has nothing else. */
 @DisplayName("The README's lines for Spring Boot")
+@Tag("nightly")
 class ReadmeSnippetTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String SKU = "readme-" + ProcessHandle.current().pid();
