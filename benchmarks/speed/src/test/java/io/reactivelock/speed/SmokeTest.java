@@ -101,7 +101,7 @@ class SmokeTest {
         assertThatThrownBy(() -> Jmh.run(bench(tiny(1)), FreeCycle.class, "subject", missing))
                 .isInstanceOf(BenchmarkException.class)
                 .hasMessageEndingWith(log.toString());
-        assertThat(log).content().contains("NoBenchmarksException");
+        assertThat(log).content().contains("No benchmarks to run");
     }
 
     /** The waiters have their own test, because their question always takes minutes. */
