@@ -10,7 +10,7 @@ import reactor.blockhound.integration.BlockHoundIntegration;
 public final class ClientBlockHoundIntegration implements BlockHoundIntegration {
     @Override
     public void applyTo(BlockHound.Builder builder) {
-        builder.allowBlockingCallsInside(HolderSource.class.getName(), "next")
+        builder.allowBlockingCallsInside(HolderSource.class.getName(), "draw")
                 .allowBlockingCallsInside(ElasticThreads.class.getName(), "execute")
                 .allowBlockingCallsInside(ElasticThreads.class.getName(), "checkProgress");
     }

@@ -61,6 +61,11 @@ public abstract class DelegatingLockBackend implements LockBackend {
     }
 
     @Override
+    public Optional<LockDirectory> directory() {
+        return backend.directory();
+    }
+
+    @Override
     public Optional<LockBackend> permits() {
         return backend.permits();
     }

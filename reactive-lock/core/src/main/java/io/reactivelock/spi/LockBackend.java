@@ -72,6 +72,11 @@ public interface LockBackend {
         return Optional.empty();
     }
 
+    /** {@return the holders and waiters of all clients, or empty if unsupported} The result never changes. */
+    default Optional<LockDirectory> directory() {
+        return Optional.empty();
+    }
+
     /**
      * {@return the backend that stores permits, or empty if permits are unsupported} The result never changes.
      *

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.Holder;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -16,10 +18,22 @@ class HolderSourceTest {
     void clonesDiffer() {
         AtomicInteger operatingSystem = new AtomicInteger();
         HolderSource source = new HolderSource(bytes -> Arrays.fill(bytes, (byte) operatingSystem.incrementAndGet()));
-        assertThat(source.next()).isEqualTo(holder(1));
+        assertThat(source.next()).isEqualTo(holder(2).withClient(holder(1).client()));
         // all that a clone could have taken along is in the object; what follows comes from outside
         operatingSystem.set(7);
-        assertThat(source.next()).isEqualTo(holder(8));
+        assertThat(source.next()).isEqualTo(holder(8).withClient(holder(1).client()));
+    }
+
+    @Test
+    @DisplayName("O7: the holders of a client share its id, and their lowest bits stay random")
+    void namesTheClient() {
+        HolderSource source = new HolderSource();
+        List<Holder> holders = Stream.generate(source::next).limit(100).toList();
+        assertThat(holders.stream().map(Holder::client).distinct())
+                .hasSize(1)
+                .doesNotContain(new HolderSource().next().client());
+        assertThat(holders.stream().map(holder -> holder.low() & 0xFF).distinct())
+                .hasSizeGreaterThan(10);
     }
 
     private static Holder holder(int eachByte) {

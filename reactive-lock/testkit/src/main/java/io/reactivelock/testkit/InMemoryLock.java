@@ -6,6 +6,9 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.Permits;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedWaiter;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +17,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -51,7 +55,7 @@ final class InMemoryLock {
      *
      * @param client the waiter's client; null if unknown
      */
-    private record Waiter(AcquireCommand command, @Nullable Object client, long aliveUntil) {}
+    private record Waiter(AcquireCommand command, @Nullable Object client, long since, long aliveUntil) {}
 
     /**
      * A granted lease.
@@ -61,14 +65,20 @@ final class InMemoryLock {
     private record Held(
             AttemptResult.Granted grant,
             int permits,
+            long since,
             long expiresAt,
             @Nullable Object unclaimedBy) {
         Held until(long end, Duration leaseTime) {
             return new Held(
                     new AttemptResult.Granted(grant.token(), grant.tokens(), grant.contended(), leaseTime),
                     permits,
+                    since,
                     end,
                     null);
+        }
+
+        long lastToken() {
+            return grant.token() + grant.tokens() - 1;
         }
     }
 
@@ -104,7 +114,8 @@ final class InMemoryLock {
         Duration checkAfter =
                 checkInterval.plus(checkInterval.multipliedBy(place).dividedBy(PLACES));
         long aliveUntil = now + checkAfter.multipliedBy(MISSED_CHECKS).toNanos();
-        queue.put(command.holder(), new Waiter(command, client, aliveUntil));
+        Waiter known = queue.get(command.holder());
+        queue.put(command.holder(), new Waiter(command, client, known == null ? now : known.since, aliveUntil));
         return new AttemptResult.Queued(busy.remaining(), checkAfter, Duration.ofNanos(now));
     }
 
@@ -129,6 +140,38 @@ final class InMemoryLock {
         }
         handOff(now);
         return who.equals(lastReleased);
+    }
+
+    /** Replaces the holder by its stand-in, which keeps the grant until the lease ends. */
+    boolean revoke(ListedHold hold, long now) {
+        refresh(now);
+        Held known = held.get(hold.holder());
+        if (known != null && known.lastToken() == hold.token()) {
+            held.remove(hold.holder());
+            held.put(hold.standIn(), known.until(known.expiresAt, known.grant.leaseTime()));
+        }
+        Held standIn = held.get(hold.standIn());
+        return standIn != null && standIn.lastToken() == hold.token();
+    }
+
+    /** Returns the live holders and waiters, or empty if there are none. */
+    Optional<ListedLock> listed(String name, long now) {
+        List<ListedHold> holds = new ArrayList<>();
+        held.forEach((holder, its) -> {
+            if (now - its.expiresAt < 0) {
+                Duration remaining = Duration.ofNanos(its.expiresAt - now);
+                holds.add(new ListedHold(
+                        holder, its.permits, its.lastToken(), remaining, Duration.ofNanos(now - its.since)));
+            }
+        });
+        List<ListedWaiter> waiters = queue.values().stream()
+                .filter(waiter -> now - waiter.aliveUntil < 0)
+                .map(waiter -> new ListedWaiter(waiter.command.holder(), Duration.ofNanos(now - waiter.since)))
+                .toList();
+        List<ListedWaiter> first = waiters.subList(0, Math.min(waiters.size(), ListedLock.SHOWN_WAITERS));
+        return holds.isEmpty() && waiters.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new ListedLock(name, limit, holds, waiters.size(), first));
     }
 
     void expire(long now) {
@@ -254,7 +297,9 @@ final class InMemoryLock {
                 !queue.isEmpty(),
                 leaseTime);
         lastToken = grant.token() + grant.tokens() - 1;
-        held.put(command.holder(), new Held(grant, command.permits().count(), now + leaseTime.toNanos(), unclaimedBy));
+        held.put(
+                command.holder(),
+                new Held(grant, command.permits().count(), now, now + leaseTime.toNanos(), unclaimedBy));
         return grant;
     }
 

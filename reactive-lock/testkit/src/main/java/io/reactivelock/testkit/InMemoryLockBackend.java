@@ -6,6 +6,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.Renewal;
@@ -13,10 +14,7 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -57,11 +55,9 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
     /** Null if this instance is itself the permits backend. */
     private final @Nullable InMemoryLockBackend permits;
 
-    /** Guarded by this. */
-    private final Map<String, InMemoryLock> locks = new HashMap<>();
-
-    /** Pending signals, guarded by this. They are emitted outside the monitor, because listeners run user code. */
-    private final List<WaitSignal> told = new ArrayList<>();
+    private final InMemoryLocks locks =
+            new InMemoryLocks(signal -> listeners.forEach(listener -> listener.next(signal)));
+    private final InMemoryDirectory directory = new InMemoryDirectory(locks, this::now);
 
     private InMemoryLockBackend(Scheduler clock, @Nullable InMemoryLockBackend permits) {
         this.clock = clock;
@@ -137,7 +133,7 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
     }
 
     private RenewalResult renew(Renewal renewal) {
-        boolean held = with(renewal.name(), lock -> lock.renew(renewal.holder(), renewal.leaseTime(), now()));
+        boolean held = locks.with(renewal.name(), lock -> lock.renew(renewal.holder(), renewal.leaseTime(), now()));
         return held
                 ? new RenewalResult.Renewed(renewal.holder(), renewal.leaseTime())
                 : new RenewalResult.Lost(renewal.holder());
@@ -186,6 +182,11 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
     }
 
     @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(directory);
+    }
+
+    @Override
     public Optional<LockBackend> permits() {
         return Optional.ofNullable(permits);
     }
@@ -208,22 +209,22 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
 
     /** Returns the current holder of the lock, or empty if the lock is free. */
     public Optional<Holder> heldBy(String name) {
-        return with(name, lock -> lock.holders(now()).stream().findFirst());
+        return locks.with(name, lock -> lock.holders(now()).stream().findFirst());
     }
 
     /** Returns the remaining lease time of the lock, or zero if the lock is free. */
     public Duration remaining(String name) {
-        return with(name, lock -> lock.remaining(now()));
+        return locks.with(name, lock -> lock.remaining(now()));
     }
 
     /** Returns the waiters for the lock, in queue order. */
     public List<Holder> waiters(String name) {
-        return with(name, InMemoryLock::queue);
+        return locks.with(name, InMemoryLock::queue);
     }
 
     /** Returns the highest token granted for the lock name, or 0 if there was no grant. */
     public long lastToken(String name) {
-        return with(name, InMemoryLock::token);
+        return locks.with(name, InMemoryLock::token);
     }
 
     /** Returns how many calls of the operation the server has executed. */
@@ -253,7 +254,7 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
      * @param name the lock name
      */
     public void expire(String name) {
-        with(name, lock -> {
+        locks.with(name, lock -> {
             lock.expire(now());
             return true;
         });
@@ -266,7 +267,7 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
      * @param name the lock name
      */
     public void endLease(String name) {
-        Set<Holder> ended = with(name, lock -> lock.end(now()));
+        Set<Holder> ended = locks.with(name, lock -> lock.end(now()));
         ended.forEach(holder -> lossListeners.forEach(listener -> listener.next(holder)));
     }
 
@@ -279,14 +280,12 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
     public long steal(String name) {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         AcquireCommand thief = new AcquireCommand(name, new Holder(random.nextLong(), random.nextLong()), THEFT, 0, 1);
-        return with(name, lock -> lock.steal(thief, now()));
+        return locks.with(name, lock -> lock.steal(thief, now()));
     }
 
     /** Drops all locks, queues, notes and token counters, like a restart of a server without persistence. */
     public void forget() {
-        synchronized (this) {
-            locks.clear();
-        }
+        locks.forget();
         notes.forget();
         if (permits != null) {
             permits.forget();
@@ -299,22 +298,9 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
 
     private <T> T call(LockOperation operation, String name, Function<InMemoryLock, T> step) {
         try {
-            return with(name, step);
+            return locks.with(name, step);
         } finally {
             calls.add(operation);
         }
-    }
-
-    /** Runs one atomic step of the server, and then emits the signals that it caused. */
-    private <T> T with(String name, Function<InMemoryLock, T> step) {
-        T result;
-        List<WaitSignal> signals;
-        synchronized (this) {
-            result = step.apply(locks.computeIfAbsent(name, unseen -> new InMemoryLock(told::add)));
-            signals = List.copyOf(told);
-            told.clear();
-        }
-        signals.forEach(signal -> listeners.forEach(listener -> listener.next(signal)));
-        return result;
     }
 }

@@ -8,7 +8,12 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 class InMemoryLockBackendContractTest {
     @Nested
-    class OnVirtualTime implements WaitQueueContract, LossSignalsContract, LockNotesContract {
+    class OnVirtualTime
+            implements WaitQueueContract,
+                    LossSignalsContract,
+                    LockNotesContract,
+                    LockListingContract,
+                    DirectoryQueueContract {
         private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
         private final InMemoryLockBackend backend = InMemoryLockBackend.create(scheduler);
 
@@ -75,7 +80,7 @@ class InMemoryLockBackendContractTest {
     }
 
     @Nested
-    class OfPermits implements PermitsContract {
+    class OfPermits implements PermitsContract, LockListingContract, DirectoryQueueContract {
         private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
         private final InMemoryLockBackend server = InMemoryLockBackend.create(scheduler);
         private final LockBackend backend = PermitLocks.of(server);

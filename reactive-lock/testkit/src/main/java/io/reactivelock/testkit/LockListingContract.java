@@ -1,0 +1,99 @@
+package io.reactivelock.testkit;
+
+import static io.reactivelock.testkit.LockBackendContract.newHolder;
+import static io.reactivelock.testkit.LockBackendContract.newName;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.Holder;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.LockListing;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Additional {@link LockDirectoryContract} tests for directories that can list their locks. */
+public interface LockListingContract extends LockDirectoryContract {
+    /** Returns a number of locks that needs more than one step of a pass. Defaults to 250. */
+    default int locksForSeveralSteps() {
+        return 250;
+    }
+
+    @Test
+    @DisplayName("O2: a pass reports every held lock of a prefix in several steps, and no released lock")
+    default void listsInSteps() {
+        String prefix = newName() + ":";
+        List<String> names = IntStream.range(0, locksForSeveralSteps())
+                .mapToObj(i -> prefix + i)
+                .toList();
+        takeAll(names, newHolder());
+        Holder releasing = newHolder();
+        takeAll(List.of(prefix + "released"), releasing);
+        assertThat(time().await(backend().release(prefix + "released", releasing)))
+                .isTrue();
+
+        List<ListedPage> steps = pass(prefix);
+        assertThat(steps).hasSizeGreaterThan(1);
+        assertThat(names(steps)).containsExactlyInAnyOrderElementsOf(names);
+    }
+
+    @Test
+    @DisplayName("O2: a prefix is plain text, and a listed lock has its name, holder and token")
+    default void takesAPrefixAsText() {
+        String base = newName();
+        List<String> ends =
+                List.of("*", "?", "%", "_", "[a]", "\\", "{a}", "a", "A", "/", "'", ".", "\u00e4", "\ud83d\udd12");
+        Holder holder = newHolder();
+        takeAll(ends.stream().map(end -> base + end + "z").toList(), holder);
+
+        for (String end : ends) {
+            assertThat(names(pass(base + end))).containsExactly(base + end + "z");
+        }
+        ListedLock listed = pass(base + "az").stream()
+                .flatMap(step -> step.locks().stream())
+                .findFirst()
+                .orElseThrow();
+        ListedLock inspected = operate(directory -> directory.inspect(base + "az"));
+        assertThat(listed.holds().get(0).token())
+                .isEqualTo(inspected.holds().get(0).token());
+        assertThat(listed.holds().get(0).holder())
+                .isEqualTo(inspected.holds().get(0).holder());
+        assertThat(names(pass(""))).contains(base + "az");
+    }
+
+    private void takeAll(List<String> names, Holder first) {
+        List<Boolean> granted = time().await(Flux.fromIterable(names)
+                .index()
+                .flatMap(
+                        each -> backend()
+                                .tryAcquire(new AcquireCommand(
+                                        each.getT2(), each.getT1() == 0 ? first : newHolder(), longLeaseTime(), 0, 1)),
+                        8)
+                .map(Granted.class::isInstance)
+                .collectList());
+        assertThat(granted).hasSameSizeAs(names).containsOnly(true);
+    }
+
+    private List<ListedPage> pass(String prefix) {
+        return operate(directory -> {
+            LockListing listing = directory.listing().orElseThrow();
+            return listing.list(prefix, null)
+                    .expand(step -> step.next() == null ? Mono.empty() : listing.list(prefix, step.next()))
+                    .collectList();
+        });
+    }
+
+    private static Set<String> names(List<ListedPage> steps) {
+        return steps.stream()
+                .flatMap(step -> step.locks().stream())
+                .map(ListedLock::name)
+                .collect(Collectors.toSet());
+    }
+}
