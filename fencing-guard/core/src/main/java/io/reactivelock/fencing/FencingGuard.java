@@ -2,6 +2,7 @@ package io.reactivelock.fencing;
 
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -32,6 +33,9 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public interface FencingGuard {
+    /** The holder of a fence after {@link #fenceOff}: all bits are zero. No client draws this holder. */
+    Holder NOBODY = new Holder(0, 0);
+
     /**
      * Makes the token the highest of its resource, in a transaction of its own. After the commit, lower tokens are
      * rejected, and all their earlier writes are committed and visible. Waits for running guarded transactions, up to
@@ -71,6 +75,43 @@ public interface FencingGuard {
      */
     default Mono<Void> advance() {
         return currentLease().flatMap(lease -> advance(lease.name(), lease.token()));
+    }
+
+    /**
+     * Makes the resource reject every token up to a value, whichever holder presents it. An operator calls this before
+     * it frees the lock of a live holder. After the completion, all earlier writes of these tokens are committed and
+     * visible. Waits for running guarded transactions, up to the lock timeout.
+     *
+     * <p>The fence gets this value and the holder {@link #NOBODY}, unless it is higher already. The next holder's token
+     * is above the value, so its advance succeeds. A resource without a fence stays without one: no guard protects it,
+     * and a new fence would only suggest otherwise. The call is idempotent.
+     *
+     * <p>The default fails with a permanent {@link FencingGuardException}. All guards of this library override it.
+     *
+     * @param resource the resource to protect
+     * @param upTo the highest token to reject, positive
+     * @return true if the fence rejects these tokens, or false if the resource has no fence; never empty
+     */
+    default Mono<Boolean> fenceOff(String resource, long upTo) {
+        return unsupported("fenceOff");
+    }
+
+    /**
+     * Reads the fence of a resource, for operators. The value can be outdated when it arrives, so never decide a write
+     * by it.
+     *
+     * <p>The default fails with a permanent {@link FencingGuardException}. All guards of this library override it.
+     *
+     * @param resource the protected resource
+     * @return the highest accepted token and its holder, or empty if the resource has no fence
+     */
+    default Mono<FencingToken> highestToken(String resource) {
+        return unsupported("highestToken");
+    }
+
+    private <T> Mono<T> unsupported(String method) {
+        return Mono.error(() -> new FencingGuardException(
+                FencingGuardException.Kind.PERMANENT, getClass().getName() + " does not implement " + method, null));
     }
 
     /**

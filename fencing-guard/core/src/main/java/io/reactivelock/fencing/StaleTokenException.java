@@ -27,7 +27,7 @@ public final class StaleTokenException extends FencingException {
         super(
                 presented == highest
                         ? "token " + presented + " of resource '" + FencingGuardException.excerpt(resource)
-                                + "' belongs to another holder"
+                                + "' belongs to another holder, or was revoked"
                         : "token " + presented + " of resource '" + FencingGuardException.excerpt(resource)
                                 + "' is stale: the highest is " + highest,
                 cause);

@@ -81,7 +81,7 @@ class RecordFencingGuardTest {
 
         assertThatThrownBy(() -> await(guard.advance("a", token(9))))
                 .isInstanceOf(StaleTokenException.class)
-                .hasMessage("token 9 of resource 'a' belongs to another holder");
+                .hasMessage("token 9 of resource 'a' belongs to another holder, or was revoked");
     }
 
     @Test
