@@ -382,6 +382,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>reactive-lock-operate</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>reactive-lock-micrometer</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -29,6 +29,7 @@
     <module>backends/azure-blob</module>
     <module>backends/sqlserver</module>
     <module>recipes</module>
+    <module>operate</module>
     <module>micrometer</module>
     <module>kotlin</module>
     <module>spring-boot</module>

@@ -161,6 +161,17 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-operate</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-redis</artifactId>
       <scope>test</scope>
       <exclusions>

@@ -123,6 +123,10 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-operate</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-micrometer</artifactId>
     </dependency>
     <dependency>

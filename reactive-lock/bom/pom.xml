@@ -91,6 +91,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>reactive-lock-operate</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>reactive-lock-etcd</artifactId>
         <version>${project.version}</version>
       </dependency>

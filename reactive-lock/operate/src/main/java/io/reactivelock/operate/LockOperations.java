@@ -1,0 +1,213 @@
+package io.reactivelock.operate;
+
+import io.reactivelock.CheckReturnValue;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.LockBackend;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
+
+/**
+ * An operator's view of one lock store: the holders and waiters of all clients, and the revocation of a lock. It takes
+ * no lock, and never closes the backend. Immutable and thread-safe.
+ *
+ * <p>Each subscription is a separate call, and cancelling only stops the wait. Invalid arguments throw at call time. A
+ * failure of the store, or a missing reply, signals {@link LockBackendException}. Results arrive on the driver's
+ * threads, which must not block.
+ */
+@CheckReturnValue
+public final class LockOperations {
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
+    private final LockBackend backend;
+    private final Store store;
+    private final NoteBoard notes;
+    private final @Nullable FencingGuard guard;
+
+    /** The backend with the notes. Permits use the notes of their locks' backend. */
+    private final LockBackend owner;
+
+    private LockOperations(LockBackend backend, LockBackend owner, Timing timing, @Nullable FencingGuard guard) {
+        this.backend = backend;
+        this.owner = owner;
+        this.guard = guard;
+        store = new Store(backend.directory().orElseThrow(), guard, timing);
+        notes = new NoteBoard(owner, timing);
+    }
+
+    /**
+     * Creates the view of a store, without a guard.
+     *
+     * @param backend the backend of the locks; a {@code LockClient} can use it at the same time
+     * @return the view
+     * @throws IllegalArgumentException if the backend has no {@link LockBackend#directory() directory}
+     */
+    public static LockOperations create(LockBackend backend) {
+        if (backend.directory().isEmpty()) {
+            throw new IllegalArgumentException("the backend must have a directory of its locks, but "
+                    + backend.getClass().getName() + " has none");
+        }
+        return new LockOperations(backend, backend, new Timing(Schedulers.parallel(), DEFAULT_TIMEOUT), null);
+    }
+
+    /**
+     * Returns this view with a guard. A revocation then fences the holder off, and frees the lock without waiting.
+     *
+     * @param guard the guard through which the holders write
+     * @return the new view
+     */
+    public LockOperations guard(FencingGuard guard) {
+        return new LockOperations(backend, owner, store.timing(), Objects.requireNonNull(guard, "guard"));
+    }
+
+    /**
+     * Returns this view with another clock and timer.
+     *
+     * @param scheduler the scheduler for timeouts and waits; by default {@link Schedulers#parallel()}
+     * @return the new view
+     */
+    public LockOperations scheduler(Scheduler scheduler) {
+        Timing timing = new Timing(
+                Objects.requireNonNull(scheduler, "scheduler"), store.timing().timeout());
+        return new LockOperations(backend, owner, timing, guard);
+    }
+
+    /** {@return the scheduler for timeouts and waits} */
+    public Scheduler scheduler() {
+        return store.timing().scheduler();
+    }
+
+    /**
+     * Returns this view with another timeout for each request.
+     *
+     * @param timeout from 1 ms to 1 day; by default 10 s. A request to the guard also gets the guard's lock timeout
+     * @return the new view
+     */
+    public LockOperations timeout(Duration timeout) {
+        if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException("the timeout must be from 1 ms to 1 day, but was " + timeout);
+        }
+        return new LockOperations(backend, owner, new Timing(scheduler(), timeout), guard);
+    }
+
+    /**
+     * {@return the view of the store's permits, or empty if it has none} It has no guard, because a fence would also
+     * reject the other holders of a name.
+     */
+    public Optional<LockOperations> permits() {
+        return backend.permits()
+                .filter(permits -> permits.directory().isPresent())
+                .map(permits -> new LockOperations(permits, owner, store.timing(), null));
+    }
+
+    /** {@return whether this view has a guard} */
+    public boolean hasGuard() {
+        return guard != null;
+    }
+
+    /** {@return whether the store can list its locks; otherwise it can only look up names} */
+    public boolean canList() {
+        return store.canList();
+    }
+
+    /** {@return whether the store keeps descriptions of clients and recent events} */
+    public boolean hasNotes() {
+        return owner.notes().isPresent();
+    }
+
+    /**
+     * Reads the holders and waiters of one lock.
+     *
+     * @param name the lock name
+     * @return the lock, or empty if it is neither held nor awaited
+     */
+    public Mono<ListedLock> inspect(String name) {
+        return store.inspect(LockRequest.of(name).name());
+    }
+
+    /**
+     * Reads one short step of a pass over the locks. Use it to pace a pass; {@link #list} makes all steps.
+     *
+     * @param prefix the start of the lock names, as plain text; empty for all locks
+     * @param cursor null for the first step, then the previous step's {@link ListedPage#next()}
+     * @return the step; never empty. Fails permanently if the store {@link #canList() cannot list}
+     */
+    public Mono<ListedPage> listStep(String prefix, @Nullable String cursor) {
+        return store.list(prefix.isEmpty() ? prefix : LockRequest.of(prefix).name(), cursor);
+    }
+
+    /**
+     * Lists the held or awaited locks, in any order. The steps follow the demand, and cancelling ends the pass. A lock
+     * can appear twice, and a lock that changes meanwhile can be missing.
+     *
+     * @param prefix the start of the lock names, as plain text; empty for all locks
+     * @return the locks. Fails permanently if the store {@link #canList() cannot list}
+     */
+    public Flux<ListedLock> list(String prefix) {
+        return listStep(prefix, null)
+                .expand(step -> step.next() == null ? Mono.empty() : listStep(prefix, step.next()))
+                .concatMapIterable(ListedPage::locks, 1);
+    }
+
+    /**
+     * Reads the fence of a resource. Fails with {@link FencingGuardException} if the guard's storage fails.
+     *
+     * @param resource the protected resource, usually the lock name
+     * @return the highest accepted token, or empty if the resource has no fence or this view has no guard
+     */
+    public Mono<FencingToken> fence(String resource) {
+        return store.fence(resource);
+    }
+
+    /**
+     * Looks up the description that a {@link LockReporter} stored for a holder's client.
+     *
+     * @param holder a holder or a waiter
+     * @return the description, or empty if the client has stored none
+     */
+    public Mono<ClientInfo> client(Holder holder) {
+        return notes.client(holder.client());
+    }
+
+    /**
+     * Reads recent revocations and rejected writes. The store keeps at most 16 of each, for a day, and a later event
+     * can replace an earlier one at any time. This is no audit trail.
+     *
+     * @return the events, latest first; an empty list if the store {@link #hasNotes() has no notes}
+     */
+    public Mono<List<LockEvent>> events() {
+        return notes.events();
+    }
+
+    /**
+     * Revokes one grant: fences its holder off, takes the lock over, releases it, and reads the lock again. A grant
+     * that has ended meanwhile is left alone, and so is its successor.
+     *
+     * <p>If a resource has no fence, or this view has no guard, the holder could go on writing. The revocation then
+     * waits until the lease would have ended before it releases the lock, unless it is {@link
+     * Revocation#withoutWaiting() told not to}.
+     *
+     * <p>A request without a reply is repeated twice. A failure of the guard signals {@link FencingGuardException}, and
+     * nothing is freed. After an error, a cancel or a crash, the lock is never free early, and the same revocation
+     * finishes the work. The revocation is logged as a warning. It does not keep the client from acquiring again.
+     *
+     * @param revocation the grant and the reason
+     * @return the steps as they happen; the last one is {@link RevokeStep.Kind#CHECKED}
+     */
+    public Flux<RevokeStep> revoke(Revocation revocation) {
+        return new Revoker(store, notes, Objects.requireNonNull(revocation, "revocation")).run();
+    }
+}

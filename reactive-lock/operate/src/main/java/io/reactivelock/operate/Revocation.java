@@ -1,0 +1,143 @@
+package io.reactivelock.operate;
+
+import io.reactivelock.CheckReturnValue;
+import io.reactivelock.Holder;
+import io.reactivelock.LockRequest;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * A request to revoke one grant. It names the holder and the token that the operator has seen, so it can never hit a
+ * later holder. Immutable and thread-safe.
+ */
+@CheckReturnValue
+public final class Revocation {
+    private static final int MAX_TEXT = 200;
+    private static final int MAX_RESOURCES = 100;
+    private static final int MAX_RESOURCE_LENGTH = 512;
+
+    private final String name;
+    private final Holder holder;
+    private final long token;
+    private final String reason;
+    private final String operator;
+    private final List<String> resources;
+    private final boolean waits;
+
+    private Revocation(
+            String name,
+            Holder holder,
+            long token,
+            String reason,
+            String operator,
+            List<String> resources,
+            boolean waits) {
+        this.name = name;
+        this.holder = holder;
+        this.token = token;
+        this.reason = reason;
+        this.operator = operator;
+        this.resources = resources;
+        this.waits = waits;
+    }
+
+    /**
+     * Creates a request that fences off the resource with the lock's name.
+     *
+     * @param name the lock name
+     * @param holder the holder, as {@link LockOperations#inspect} reported it
+     * @param token the token, as {@code inspect} reported it
+     * @param reason the reason, for the log and other operators: 1 to 200 characters, without control characters
+     * @return the request
+     */
+    public static Revocation of(String name, Holder holder, long token, String reason) {
+        return new Revocation(
+                LockRequest.of(name).name(),
+                Objects.requireNonNull(holder, "holder"),
+                token,
+                line("reason", reason),
+                "an operator",
+                List.of(name),
+                true);
+    }
+
+    /**
+     * Returns this request with the operator's name, for the log and other operators.
+     *
+     * @param operator 1 to 200 characters, without control characters
+     * @return the new request
+     */
+    public Revocation by(String operator) {
+        return new Revocation(name, holder, token, reason, line("operator", operator), resources, waits);
+    }
+
+    /**
+     * Returns this request with other resources, for a lock whose holders write with {@code forAnyResource()}. Name
+     * only resources that no other lock protects, and include the lock name if it is a resource too.
+     *
+     * @param resources 1 to 100 resources, each of 1 to 512 characters
+     * @return the new request
+     */
+    public Revocation resources(List<String> resources) {
+        if (resources.isEmpty() || resources.size() > MAX_RESOURCES) {
+            throw new IllegalArgumentException(
+                    "a revocation must have 1 to " + MAX_RESOURCES + " resources, but had " + resources.size());
+        }
+        for (String resource : resources) {
+            if (resource.isEmpty() || resource.length() > MAX_RESOURCE_LENGTH) {
+                throw new IllegalArgumentException("a resource must have 1 to " + MAX_RESOURCE_LENGTH
+                        + " characters, but had " + resource.length());
+            }
+        }
+        return new Revocation(name, holder, token, reason, operator, List.copyOf(resources), waits);
+    }
+
+    /**
+     * Returns a request that frees the lock at once even without a fence. The old holder and its successor can then
+     * work at the same time, until the old holder's next renewal. Use it only if the holder's process has ended.
+     *
+     * @return the new request
+     */
+    public Revocation withoutWaiting() {
+        return new Revocation(name, holder, token, reason, operator, resources, false);
+    }
+
+    String name() {
+        return name;
+    }
+
+    Holder holder() {
+        return holder;
+    }
+
+    long token() {
+        return token;
+    }
+
+    String reason() {
+        return reason;
+    }
+
+    String operator() {
+        return operator;
+    }
+
+    List<String> resources() {
+        return resources;
+    }
+
+    boolean waits() {
+        return waits;
+    }
+
+    private static String line(String what, String text) {
+        if (text.length() > MAX_TEXT || text.isBlank()) {
+            throw new IllegalArgumentException("the " + what + " must have 1 to " + MAX_TEXT
+                    + " characters and not be blank, but had " + text.length());
+        }
+        if (text.chars().anyMatch(Character::isISOControl)) {
+            throw new IllegalArgumentException("the " + what + " must have no control characters");
+        }
+        return text;
+    }
+}

@@ -1,0 +1,148 @@
+package io.reactivelock.operate;
+
+import io.reactivelock.LockBackendException;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.operate.RevokeStep.Kind;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedLock;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+import reactor.util.retry.Retry;
+
+/**
+ * The protocol of one revocation: fence, take over, release, check. Each step is idempotent, and each leaves a safe
+ * state, so the operator can die anywhere. (O5)
+ *
+ * <ul>
+ * <li>After the fence, the holder's writes fail, and it still has the lock.
+ * <li>After the take-over, the lock ends with the holder's lease, as if the holder had died.
+ * <li>Only the release frees the lock early. It needs a fence on every resource, or the end of the lease. (O6)
+ * </ul>
+ */
+final class Revoker {
+    private static final Logger LOG = Loggers.getLogger(LockOperations.class);
+    private static final int REPEATS = 2;
+
+    /** The operator's clock may run faster than the holder's, by as much as the default drift margin. (B16) */
+    private static final int DRIFT_DIVISOR = 50;
+
+    private final Store store;
+    private final NoteBoard notes;
+    private final Revocation revocation;
+    private final String name;
+
+    Revoker(Store store, NoteBoard notes, Revocation revocation) {
+        this.store = store;
+        this.notes = notes;
+        this.revocation = revocation;
+        name = revocation.name();
+    }
+
+    Flux<RevokeStep> run() {
+        // The store must confirm the token: a mistyped one could raise the fence above all future holders.
+        return currentHold()
+                .flatMapMany(this::revoke)
+                .switchIfEmpty(Mono.fromSupplier(this::ended))
+                .concatWith(check())
+                .onErrorStop(); // G11
+    }
+
+    private Flux<RevokeStep> revoke(ListedHold hold) {
+        AtomicBoolean fenced = new AtomicBoolean(true);
+        Flux<RevokeStep> fences = Flux.fromIterable(revocation.resources())
+                .concatMap(this::fenceOff, 0)
+                .doOnNext(step -> fenced.compareAndSet(true, step.kind() == Kind.FENCED));
+        return fences.concatWith(repeated(store.revoke(name, hold))
+                .flatMapMany(taken -> taken ? free(hold, fenced.get()) : Mono.just(ended())));
+    }
+
+    private Mono<RevokeStep> fenceOff(String resource) {
+        String quoted = "'" + FencingGuardException.excerpt(resource) + "'";
+        String missing = store.guard() == null ? "No guard protects " + quoted : quoted + " has no fence";
+        return repeated(store.fenceOff(resource, revocation.token()))
+                .map(fenced -> fenced
+                        ? new RevokeStep(
+                                Kind.FENCED,
+                                "The fence of " + quoted + " rejects all tokens up to " + revocation.token() + ".")
+                        : new RevokeStep(Kind.UNFENCED, missing + ", so the holder can write until it notices."));
+    }
+
+    private Flux<RevokeStep> free(ListedHold hold, boolean fenced) {
+        LOG.warn(
+                "lock '{}': {} revoked token {} of holder {}: {}",
+                name,
+                revocation.operator(),
+                revocation.token(),
+                revocation.holder(),
+                revocation.reason());
+        return Flux.concat(
+                Mono.just(new RevokeStep(Kind.TAKEN_OVER, "The holder has lost the lock.")),
+                report(),
+                fenced || !revocation.waits() ? Mono.empty() : endOfLease(),
+                repeated(store.release(name, hold)).thenReturn(new RevokeStep(Kind.RELEASED, "The lock is released.")));
+    }
+
+    /** The event only informs other operators, so its failure must not leave the lock taken. */
+    private Mono<RevokeStep> report() {
+        return notes.revoked(revocation)
+                .doOnError(failure -> LOG.warn("lock '" + name + "': the revocation was not noted", failure))
+                .onErrorComplete()
+                .then(Mono.empty());
+    }
+
+    /** Reads the remaining time again, because the holder may have renewed just before the take-over. */
+    private Flux<RevokeStep> endOfLease() {
+        return currentHold().map(ListedHold::remaining).flatMapMany(remaining -> {
+            Duration wait = remaining.plus(remaining.dividedBy(DRIFT_DIVISOR)).plusMillis(5);
+            String message = "Waiting " + wait.plusMillis(999).toSeconds() + " s, until the lease would have ended.";
+            return Mono.just(new RevokeStep(Kind.WAITING, message))
+                    .concatWith(Mono.delay(wait, store.timing().scheduler()).then(Mono.empty()));
+        });
+    }
+
+    private Mono<RevokeStep> check() {
+        return repeated(store.inspect(name))
+                .map(Revoker::describe)
+                .defaultIfEmpty("The lock is free.")
+                .map(state -> new RevokeStep(Kind.CHECKED, state));
+    }
+
+    private static String describe(ListedLock lock) {
+        if (lock.holds().isEmpty()) {
+            return "The lock is free, and its queue has " + lock.waiting() + " entries.";
+        }
+        return lock.holds().stream()
+                .limit(ListedLock.SHOWN_WAITERS)
+                .map(hold -> hold.holder() + " with token " + hold.token())
+                .collect(Collectors.joining(", ", "The lock is held by ", "."));
+    }
+
+    private RevokeStep ended() {
+        return new RevokeStep(
+                Kind.ENDED, "Holder " + revocation.holder() + " no longer has token " + revocation.token() + ".");
+    }
+
+    /** Returns the grant to revoke, also if an earlier run has taken it over. */
+    private Mono<ListedHold> currentHold() {
+        ListedHold seen = new ListedHold(revocation.holder(), 1, revocation.token(), Duration.ZERO, null);
+        return repeated(store.inspect(name))
+                .flatMapIterable(ListedLock::holds)
+                .filter(hold -> hold.token() == seen.token() && hold.standIn().equals(seen.standIn()))
+                .next();
+    }
+
+    private static <T> Mono<T> repeated(Mono<T> request) {
+        return request.retryWhen(
+                Retry.max(REPEATS).filter(Revoker::isUnknown).onRetryExhaustedThrow((retry, last) -> last.failure()));
+    }
+
+    private static boolean isUnknown(Throwable failure) {
+        return (failure instanceof LockBackendException store && store.isOutcomeUnknown())
+                || (failure instanceof FencingGuardException guard && guard.isOutcomeUnknown());
+    }
+}

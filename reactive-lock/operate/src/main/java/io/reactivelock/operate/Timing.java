@@ -1,0 +1,19 @@
+package io.reactivelock.operate;
+
+import io.reactivelock.LockBackendException;
+import java.time.Duration;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+
+/** The clock of an operator, and the time that a store has for each reply. */
+record Timing(Scheduler scheduler, Duration timeout) {
+    /** Limits a request to the lock store. Without a reply, its outcome is unknown. */
+    <T> Mono<T> limited(String name, Mono<T> request) {
+        Mono<T> silence = Mono.error(() -> new LockBackendException(
+                name,
+                LockBackendException.Kind.UNKNOWN,
+                "the store did not reply within " + timeout.toMillis() + " ms",
+                null));
+        return request.timeout(timeout, silence, scheduler).onErrorStop(); // G11
+    }
+}
