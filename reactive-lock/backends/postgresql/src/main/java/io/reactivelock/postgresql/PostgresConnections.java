@@ -29,6 +29,10 @@ final class PostgresConnections {
         this.dedicated = new DedicatedConnection(direct, timeouts, PostgresErrors::isUnusable);
     }
 
+    Duration replyTimeout() {
+        return replyTimeout;
+    }
+
     <T> Mono<List<T>> onPool(SqlCall<T> call) {
         return translated(call.what(), lender.lendWithDeadline(borrowed -> committed(borrowed, call)));
     }

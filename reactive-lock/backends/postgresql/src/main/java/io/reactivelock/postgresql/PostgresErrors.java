@@ -1,6 +1,8 @@
 package io.reactivelock.postgresql;
 
+import io.r2dbc.postgresql.api.PostgresqlException;
 import io.r2dbc.spi.R2dbcException;
+import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.sql.internal.ForeignTransactionException;
@@ -18,6 +20,7 @@ final class PostgresErrors {
     static final String NO_LOCK = "";
 
     private static final String READ_ONLY = "25006";
+    private static final String ENDLESS = "the lock's row was edited and never expires; reset its held_until";
     private static final int LONGEST_QUOTE = 200;
 
     /** The server closed a busy connection: transaction timeout, shutdown or crash. */
@@ -111,12 +114,7 @@ final class PostgresErrors {
                         "the PostgreSQL user lacks a privilege; grant USAGE on the schema, and SELECT, INSERT, UPDATE"
                                 + " and DELETE on the reactive_lock tables",
                         error);
-            case "RL001" ->
-                failed(
-                        what,
-                        Kind.PERMANENT,
-                        "the lock's row was edited and never expires; reset its held_until",
-                        error);
+            case "RL001" -> failed(what, Kind.PERMANENT, ENDLESS, error);
             case "RL002", "22003" -> failed(what, Kind.PERMANENT, "the fencing tokens of this lock are used up", error);
             case "RL004" ->
                 failed(what, Kind.PERMANENT, "all requests for permits of one name need the same limit", error);
@@ -133,6 +131,23 @@ final class PostgresErrors {
     private static LockBackendException noReply(String what, Duration within) {
         return new LockBackendException(
                 what, Kind.UNKNOWN, "no reply from PostgreSQL within " + within.toMillis() + " ms", null);
+    }
+
+    /** Returns the error that a write would get, for a read that has reached a read-only server. */
+    static R2dbcException readOnly() {
+        return new R2dbcTransientResourceException("transaction_read_only is on", READ_ONLY);
+    }
+
+    /** Explains a duplicate key in a revocation of permits. The holder is their primary key, and has one stand-in. */
+    static LockBackendException ofRevoking(String what, LockBackendException error) {
+        Throwable cause = error.getCause();
+        return cause != null && "23505".equals(state(cause))
+                ? failed(what, Kind.TRANSIENT, "an earlier revocation of this holder has not ended yet", cause)
+                : error;
+    }
+
+    static LockBackendException endless(String what) {
+        return new LockBackendException(what, Kind.PERMANENT, ENDLESS, null);
     }
 
     /** Reports a cancelled wait for a synchronous standby. A failover may lose the commit. */
@@ -160,7 +175,17 @@ final class PostgresErrors {
 
     /** Returns the SQLSTATE, or null if the error has none. */
     private static @Nullable String state(Throwable error) {
+        if (isUnloggedOnStandby(error)) {
+            return READ_ONLY;
+        }
         return error instanceof R2dbcException answer ? answer.getSqlState() : null;
+    }
+
+    /** A standby cannot plan a read of the unlogged waiters, and reports "feature not supported". */
+    private static boolean isUnloggedOnStandby(Throwable error) {
+        return error instanceof PostgresqlException known
+                && known.getErrorDetails().getCode().equals("0A000")
+                && known.getErrorDetails().getRoutine().orElse("").equals("get_relation_info");
     }
 
     private static LockBackendException failed(String what, Kind kind, String hint, Throwable error) {

@@ -7,6 +7,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
@@ -278,6 +279,11 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     @Override
     public Optional<LockBackend> permits() {
         return Optional.of(new PostgresPermits(this, connections, channel, claimTime));
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(new PostgresDirectory(DirectorySql.LOCKS, connections));
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
@@ -90,6 +91,11 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     @Override
     public Flux<WaitSignal> signals() {
         return locks.signals();
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(new PostgresDirectory(DirectorySql.PERMITS, connections));
     }
 
     @Override

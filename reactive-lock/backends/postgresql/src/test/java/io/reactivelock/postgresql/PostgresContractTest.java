@@ -3,7 +3,9 @@ package io.reactivelock.postgresql;
 import static io.reactivelock.postgresql.PostgresFixture.holder;
 
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.ForeignEntryContract;
+import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.WaitQueueContract;
 import io.reactivelock.testservers.PostgresExtension;
@@ -16,7 +18,12 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
-class PostgresContractTest implements WaitQueueContract, LockNotesContract, ForeignEntryContract {
+class PostgresContractTest
+        implements WaitQueueContract,
+                LockNotesContract,
+                ForeignEntryContract,
+                LockListingContract,
+                DirectoryQueueContract {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
@@ -44,6 +51,11 @@ class PostgresContractTest implements WaitQueueContract, LockNotesContract, Fore
     @Override
     public LockBackend another() {
         return fixture.otherBackend();
+    }
+
+    @Override
+    public int locksForSeveralSteps() {
+        return DirectorySql.ROWS_PER_STEP + 1;
     }
 
     /** Longer than two calls may take on a busy machine. */

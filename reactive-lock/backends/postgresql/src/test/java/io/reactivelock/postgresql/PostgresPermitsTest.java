@@ -1,7 +1,9 @@
 package io.reactivelock.postgresql;
 
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.LockCancellationContract;
+import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testkit.PermitLocks;
 import io.reactivelock.testkit.PermitsContract;
@@ -36,7 +38,7 @@ class PostgresPermitsTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
-    class OfABackend implements PermitsContract {
+    class OfABackend implements PermitsContract, LockListingContract, DirectoryQueueContract {
         @Override
         public LockBackend backend() {
             return permits;
@@ -45,6 +47,11 @@ class PostgresPermitsTest {
         @Override
         public LockBackend another() {
             return PermitLocks.of(fixture.otherBackend());
+        }
+
+        @Override
+        public int locksForSeveralSteps() {
+            return DirectorySql.ROWS_PER_STEP + 1;
         }
 
         /** Longer than two calls may take on a busy machine. */

@@ -1,0 +1,111 @@
+package io.reactivelock.postgresql;
+
+import io.reactivelock.LockBackendException;
+import io.reactivelock.postgresql.DirectoryRow.Awaited;
+import io.reactivelock.postgresql.DirectoryRow.Endless;
+import io.reactivelock.postgresql.DirectoryRow.Entry;
+import io.reactivelock.postgresql.DirectoryRow.Held;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.ListedWaiter;
+import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LockListing;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The directory of locks or of permits. Each call is one statement on a pooled connection. (O1, O2, O3) */
+final class PostgresDirectory implements LockDirectory, LockListing {
+    private static final long LONGEST_LOCK_TIMEOUT_MILLIS = 2_000;
+
+    private final DirectorySql sql;
+    private final PostgresConnections connections;
+
+    /** In milliseconds. The server gives up before the client does, so that the outcome is known. */
+    private final String lockTimeout;
+
+    PostgresDirectory(DirectorySql sql, PostgresConnections connections) {
+        this.sql = sql;
+        this.connections = connections;
+        Duration half = connections.replyTimeout().dividedBy(2);
+        this.lockTimeout = Long.toString(Math.min(LockCalls.millis(half), LONGEST_LOCK_TIMEOUT_MILLIS));
+    }
+
+    @Override
+    public Mono<ListedLock> inspect(String name) {
+        return connections
+                .onPool(new SqlCall<>(name, sql.inspect(), List.of(name), DirectoryRow::of))
+                .flatMap(rows -> rows.stream().anyMatch(row -> row.entry() instanceof Endless)
+                        ? Mono.error(PostgresErrors.endless(name))
+                        : Mono.justOrEmpty(locks(rows).stream().findFirst()));
+    }
+
+    @Override
+    public Optional<LockListing> listing() {
+        return Optional.of(this);
+    }
+
+    @Override
+    public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
+        List<Object> parameters = List.of(prefix, Objects.requireNonNullElse(cursor, ""));
+        return connections
+                .onPool(new SqlCall<>(PostgresErrors.NO_LOCK, sql.list(), parameters, DirectoryRow::of))
+                .map(rows -> new ListedPage(locks(rows), rows.get(0).next()));
+    }
+
+    /** Skips rows that never expire, so that one edited row does not end a pass. */
+    private static List<ListedLock> locks(List<DirectoryRow> rows) {
+        Map<String, List<Entry>> byName = new LinkedHashMap<>();
+        for (DirectoryRow row : rows) {
+            Entry entry = row.entry();
+            if (entry != null && !(entry instanceof Endless)) {
+                byName.computeIfAbsent(entry.name(), name -> new ArrayList<>()).add(entry);
+            }
+        }
+        return byName.values().stream().map(PostgresDirectory::lock).toList();
+    }
+
+    private static ListedLock lock(List<Entry> entries) {
+        List<ListedHold> holds = new ArrayList<>();
+        List<ListedWaiter> waiters = new ArrayList<>();
+        int limit = 0;
+        long waiting = 0;
+        for (Entry entry : entries) {
+            if (entry instanceof Held held) {
+                limit = held.limit();
+                holds.add(held.hold());
+            } else if (entry instanceof Awaited awaited) {
+                limit = awaited.limit();
+                waiting = awaited.waiting();
+                waiters.add(awaited.waiter());
+            }
+        }
+        return new ListedLock(entries.get(0).name(), limit, holds, waiting, waiters);
+    }
+
+    @Override
+    public Mono<Boolean> revoke(String name, ListedHold hold) {
+        UUID holder = LockCalls.uuid(hold.holder());
+        List<Object> parameters = List.of(name, LockCalls.uuid(hold.standIn()), hold.token(), lockTimeout, holder);
+        return connections
+                .onPool(new SqlCall<>(name, sql.revoke(), parameters, row -> true))
+                .onErrorMap(LockBackendException.class, e -> PostgresErrors.ofRevoking(name, e))
+                .map(rows -> !rows.isEmpty());
+    }
+
+    @Override
+    public Mono<Void> release(String name, ListedHold hold) {
+        List<Object> parameters = List.of(name, LockCalls.uuid(hold.standIn()), hold.token(), lockTimeout);
+        return connections
+                .onPool(new SqlCall<>(name, sql.release(), parameters, row -> true))
+                .then();
+    }
+}
