@@ -30,6 +30,7 @@
     <module>backends/sqlserver</module>
     <module>recipes</module>
     <module>operate</module>
+    <module>command</module>
     <module>micrometer</module>
     <module>kotlin</module>
     <module>spring-boot</module>

@@ -69,7 +69,7 @@ class HouseTest {
         }
 
         boolean isPublished() {
-            return !folder.startsWith("benchmarks") && !folder.endsWith("/example");
+            return !folder.startsWith("benchmarks") && !folder.endsWith("/example") && !folder.endsWith("/command");
         }
 
         boolean isBackend() {

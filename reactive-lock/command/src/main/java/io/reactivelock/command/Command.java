@@ -1,0 +1,30 @@
+package io.reactivelock.command;
+
+import java.util.List;
+
+/** One command of {@code rlock}. {@link Main} parses its options, prints its help and reports its failures. */
+interface Command {
+    String name();
+
+    /** Returns the operands as the help shows them, such as {@code [PREFIX]}. */
+    String operands();
+
+    /** Returns one line for the list of commands. */
+    String summary();
+
+    List<Option> options();
+
+    /** Returns whether the first operand ends the options, because the rest belongs to another program. */
+    default boolean optionsComeFirst() {
+        return false;
+    }
+
+    /**
+     * Runs the command, and returns its exit code. A {@link Failure} has its own code, an
+     * {@link IllegalArgumentException} is a usage error, and a failure of the store or guard is {@link
+     * Exit#UNAVAILABLE}.
+     *
+     * @param stores opens the store and the guard on first use; the caller closes them
+     */
+    int run(Arguments arguments, Stores stores, Terminal terminal);
+}

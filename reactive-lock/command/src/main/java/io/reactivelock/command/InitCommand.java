@@ -1,0 +1,35 @@
+package io.reactivelock.command;
+
+import java.util.List;
+
+/** Creates the tables of PostgreSQL. No other command does, so that a job's user needs no right to change a schema. */
+final class InitCommand implements Command {
+    @Override
+    public String name() {
+        return "init";
+    }
+
+    @Override
+    public String operands() {
+        return "";
+    }
+
+    @Override
+    public String summary() {
+        return "creates or upgrades the tables in PostgreSQL, and checks that the store replies";
+    }
+
+    @Override
+    public List<Option> options() {
+        return List.of();
+    }
+
+    @Override
+    public int run(Arguments arguments, Stores stores, Terminal terminal) {
+        arguments.operands(0, 0, this);
+        stores.createSchemas();
+        stores.ping();
+        terminal.say(stores.address() + (stores.hasGuard() ? " and the guard are ready" : " is ready"));
+        return Exit.OK;
+    }
+}

@@ -1,0 +1,114 @@
+package io.reactivelock.command;
+
+import io.reactivelock.LockException;
+import io.reactivelock.fencing.FencingException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** The entry point of {@code rlock}: finds the command, runs it, and turns its failure into an exit code. */
+public final class Main {
+    static final Option JSON = Option.flag("--json", "prints results as JSON");
+
+    private static final Option HELP = Option.flag("--help", "prints this help").or("-h");
+    private static final Option VERSION = Option.flag("--version", "prints the version");
+    private static final List<Option> GLOBAL = List.of(Stores.STORE, Stores.PREFIX, Stores.FENCE, JSON, HELP, VERSION);
+
+    private Main() {}
+
+    private static List<Command> commands() {
+        List<Command> commands = new ArrayList<>();
+        commands.add(new InitCommand());
+        return commands;
+    }
+
+    public static void main(String[] args) {
+        System.exit(run(List.of(args), Terminal.ofThisProcess()));
+    }
+
+    /** Runs one command line, and returns its exit code. */
+    static int run(List<String> words, Terminal terminal) {
+        try {
+            return dispatch(words, terminal);
+        } catch (Failure e) {
+            terminal.say(String.valueOf(e.getMessage()));
+            return e.code();
+        }
+    }
+
+    private static int dispatch(List<String> words, Terminal terminal) {
+        // A name that this JVM could not decode would be another lock than on a machine that can.
+        if (words.stream().anyMatch(word -> word.indexOf(0xfffd) >= 0)) {
+            throw Failure.usage("an argument is not UTF-8, or this machine lacks the locale C.UTF-8");
+        }
+        Arguments global = new Arguments(words, GLOBAL, true);
+        List<String> rest = global.operands();
+        if (global.has(VERSION)) {
+            return printVersion(terminal.out());
+        }
+        if (rest.isEmpty()) {
+            printHelp(global.has(HELP) ? terminal.out() : terminal.err());
+            return global.has(HELP) ? Exit.OK : Exit.USAGE;
+        }
+        Command command = find(rest.get(0));
+        List<String> others = new ArrayList<>(words);
+        others.remove(words.size() - rest.size());
+        List<Option> known =
+                Stream.concat(command.options().stream(), GLOBAL.stream()).toList();
+        Arguments arguments = new Arguments(others, known, command.optionsComeFirst());
+        if (arguments.has(VERSION)) {
+            return printVersion(terminal.out());
+        }
+        if (arguments.has(HELP)) {
+            terminal.out().println("usage: rlock " + command.name() + " [options] " + command.operands());
+            terminal.out().println(command.summary() + "\n");
+            known.forEach(option -> terminal.out().println(option.helpLine()));
+            return Exit.OK;
+        }
+        return execute(command, arguments, terminal);
+    }
+
+    private static Command find(String name) {
+        List<String> names = commands().stream().map(Command::name).toList();
+        if (!names.contains(name)) {
+            // The word is not quoted: it can be a URL with a password, whose option was forgotten.
+            throw Failure.usage("the command must be one of " + String.join(", ", names) + "; see rlock --help");
+        }
+        return commands().get(names.indexOf(name));
+    }
+
+    private static int execute(Command command, Arguments arguments, Terminal terminal) {
+        Stores stores = new Stores(arguments, terminal.environment());
+        try {
+            return command.run(arguments, stores, terminal);
+        } catch (Failure e) {
+            throw e;
+        } catch (IllegalArgumentException e) {
+            throw Failure.usage(stores.describe(e));
+        } catch (LockException | FencingException e) {
+            throw new Failure(Exit.UNAVAILABLE, stores.describe(e));
+        } catch (RuntimeException e) {
+            throw new Failure(Exit.INTERNAL, e.getClass().getName() + ": " + stores.describe(e));
+        } finally {
+            stores.close(terminal);
+        }
+    }
+
+    private static int printVersion(PrintStream out) {
+        String version = Main.class.getPackage().getImplementationVersion();
+        out.println("rlock " + Objects.requireNonNullElse(version, "(not packaged)"));
+        return Exit.OK;
+    }
+
+    private static void printHelp(PrintStream out) {
+        out.println("usage: rlock [options] COMMAND [options] [operands]\n");
+        for (Command command : commands()) {
+            out.println("  " + command.name() + " ".repeat(8 - command.name().length()) + command.summary());
+        }
+        out.println();
+        GLOBAL.forEach(option -> out.println(option.helpLine()));
+        out.println("\nrlock COMMAND --help lists the options of a command.");
+    }
+}

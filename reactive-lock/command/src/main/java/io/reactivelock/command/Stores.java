@@ -1,0 +1,139 @@
+package io.reactivelock.command;
+
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.operate.LockOperations;
+import io.reactivelock.spi.LockBackend;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Exceptions;
+import reactor.core.publisher.Mono;
+
+/** The lock store and the guard of one call. Opens each on first use, which must be on the main thread. */
+final class Stores {
+    static final Option STORE = Option.valued("--store", "URL", "the lock store, or @FILE; default: $RLOCK_STORE");
+    static final Option PREFIX =
+            Option.valued("--prefix", "TEXT", "the key prefix in Redis or etcd; default: $RLOCK_PREFIX");
+    static final Option FENCE = Option.valued("--fence", "URL", "the guard's storage, or @FILE; default: $RLOCK_FENCE");
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+    private static final int PING_SECONDS = 20;
+    private static final int MAX_CAUSES = 5;
+
+    private final @Nullable Address store;
+    private final @Nullable Address fence;
+    private final @Nullable String prefix;
+    private final List<Opened<?>> opened = new ArrayList<>();
+    private @Nullable LockBackend backend;
+    private @Nullable FencingGuard guard;
+
+    Stores(Arguments arguments, Map<String, String> environment) {
+        store = address(arguments, STORE, environment, "RLOCK_STORE");
+        fence = address(arguments, FENCE, environment, "RLOCK_FENCE");
+        prefix = setting(arguments, PREFIX, environment, "RLOCK_PREFIX").orElse(null);
+    }
+
+    private static @Nullable Address address(
+            Arguments arguments, Option option, Map<String, String> environment, String variable) {
+        return setting(arguments, option, environment, variable)
+                .map(text -> Address.parse(text, arguments.has(option) ? option.name() : variable))
+                .orElse(null);
+    }
+
+    /** An empty option switches the variable off. */
+    private static Optional<String> setting(
+            Arguments arguments, Option option, Map<String, String> environment, String variable) {
+        return arguments
+                .text(option)
+                .or(() -> Optional.ofNullable(environment.get(variable)))
+                .filter(text -> !text.isEmpty());
+    }
+
+    /** Returns the store's address, whose {@code toString} has no password. */
+    Address address() {
+        if (store == null) {
+            throw Failure.usage("no store is given; set RLOCK_STORE or --store, such as redis://HOST:6379");
+        }
+        return store;
+    }
+
+    LockBackend backend() {
+        if (backend == null) {
+            backend = open(address(), () -> Drivers.backend(address(), prefix));
+        }
+        return backend;
+    }
+
+    boolean hasGuard() {
+        return fence != null;
+    }
+
+    Optional<FencingGuard> guard() {
+        Address address = fence;
+        if (guard == null && address != null) {
+            guard = open(address, () -> Drivers.guard(address));
+        }
+        return Optional.ofNullable(guard);
+    }
+
+    /** Returns the operator's view of the store, with the guard if one is given. */
+    LockOperations operations() {
+        LockOperations operations = LockOperations.create(backend());
+        return guard().map(operations::guard).orElse(operations);
+    }
+
+    /** Creates or upgrades the tables of the store and the guard. */
+    void createSchemas() {
+        backend();
+        guard();
+        opened.forEach(it -> it.createSchema().block());
+    }
+
+    /** Fails unless the store replies. */
+    void ping() {
+        Mono<Void> silence = Mono.error(
+                () -> new Failure(Exit.UNAVAILABLE, address() + " did not reply within " + PING_SECONDS + "s"));
+        backend().ping().timeout(Duration.ofSeconds(PING_SECONDS), silence).block();
+    }
+
+    private <T> T open(Address address, Supplier<Opened<T>> driver) {
+        try {
+            Opened<T> result = driver.get();
+            opened.add(result);
+            return result.value();
+        } catch (Failure e) {
+            throw e;
+        } catch (IllegalArgumentException e) {
+            throw Failure.usage(address + ": " + describe(e));
+        } catch (RuntimeException e) {
+            throw new Failure(Exit.UNAVAILABLE, address + ": " + describe(e));
+        }
+    }
+
+    /** Returns the messages of a failure and its causes in one line, without passwords. */
+    String describe(Throwable failure) {
+        StringBuilder text = new StringBuilder();
+        Throwable cause = Exceptions.unwrap(failure);
+        for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
+            String message = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+            if (text.indexOf(message) < 0) {
+                text.append(i == 0 ? "" : ": ").append(message);
+            }
+        }
+        String hidden = store == null ? text.toString() : store.hideSecrets(text.toString());
+        return fence == null ? hidden : fence.hideSecrets(hidden);
+    }
+
+    /** Closes the drivers. A failure is only reported, because the command has its result. */
+    void close(Terminal terminal) {
+        try {
+            Mono.whenDelayError(opened.stream().map(Opened::close).toList()).block(CLOSE_TIMEOUT);
+        } catch (RuntimeException e) {
+            terminal.say("a connection was not closed: " + describe(e));
+        }
+    }
+}
