@@ -6,6 +6,7 @@ import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.postgresql.BulkAdvance;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
@@ -52,10 +53,33 @@ final class PgCalls {
 
     /** Runs a read-only statement, so a lost reply is never an unknown outcome. */
     Future<Void> ask(FenceCall call) {
-        return observed(PgSession.borrow(
-                        pool, call.what(), options, session -> session.reply(run(session.connection(), call)))
-                .recover(error -> Future.failedFuture(PgErrors.ERRORS.own(call.what(), Stage.OPEN, error)))
-                .mapEmpty());
+        return observed(read(call).mapEmpty());
+    }
+
+    /** Like {@link #ask}, for a statement whose result is one text. */
+    Future<String> askText(FenceCall call) {
+        return observed(text(call));
+    }
+
+    private Future<String> text(FenceCall call) {
+        return read(call).map(rows -> rows.iterator().next().getString(0));
+    }
+
+    private Future<RowSet<Row>> read(FenceCall call) {
+        return PgSession.borrow(pool, call.what(), options, session -> session.reply(run(session.connection(), call)))
+                .recover(error -> Future.failedFuture(PgErrors.ERRORS.own(call.what(), Stage.OPEN, error)));
+    }
+
+    /** Fences off the tokens of a resource. After a lock timeout, a second statement finds the blocking session. */
+    Future<Boolean> fenceOff(String resource, long upTo) {
+        FenceCall call = OperatorCalls.fenceOff(resource, upTo, options);
+        return observed(inOneStatement(call.what(), connection -> run(connection, call))
+                .map(rows -> rows.rowCount() > 0)
+                .recover(error -> PgErrors.ERRORS.isLockTimeout(error)
+                        ? text(OperatorCalls.blocker(resource))
+                                .otherwise("")
+                                .compose(blocker -> Future.failedFuture(OperatorCalls.blocked(call, blocker, error)))
+                        : Future.failedFuture(PgErrors.ERRORS.own(call.what(), Stage.COMMIT, error))));
     }
 
     /** Runs one statement in auto-commit mode. */

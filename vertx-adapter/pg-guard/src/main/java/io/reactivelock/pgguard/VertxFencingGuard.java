@@ -8,6 +8,7 @@ import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.vertx.VertxLease;
@@ -82,6 +83,11 @@ public final class VertxFencingGuard {
      */
     public static VertxFencingGuard create(Pool pool, FencingGuardOptions options) {
         return new VertxFencingGuard(Objects.requireNonNull(pool, "pool"), Objects.requireNonNull(options, "options"));
+    }
+
+    /** {@return the options of this guard} */
+    public FencingGuardOptions options() {
+        return options;
     }
 
     /**
@@ -161,6 +167,33 @@ public final class VertxFencingGuard {
      */
     public Future<Void> advance(Map<String, FencingToken> tokens) {
         return calls.advance(fence.advance(tokens));
+    }
+
+    /**
+     * Makes the resource reject every token up to a value, whichever holder presents it. An operator calls this before
+     * it frees the lock of a live holder. After the commit, all earlier writes of these tokens are committed and
+     * visible. A higher fence stays as it is, and a resource without a fence stays without one.
+     *
+     * <p>Waits for running guarded transactions, up to the lock timeout. The transient failure then names the blocking
+     * session, if it is still open. The call is safe to retry.
+     *
+     * @param resource the resource to protect
+     * @param upTo the highest token to reject, positive
+     * @return true if the fence rejects these tokens, or false if the resource has no fence
+     */
+    public Future<Boolean> fenceOff(String resource, long upTo) {
+        return calls.fenceOff(resource, upTo);
+    }
+
+    /**
+     * Reads the fence of a resource from the primary, for operators. The value can be outdated when it arrives, so
+     * never decide a write by it.
+     *
+     * @param resource the protected resource
+     * @return the highest accepted token and its holder, or empty if the resource has no fence
+     */
+    public Future<Optional<FencingToken>> highestToken(String resource) {
+        return calls.askText(OperatorCalls.highestToken(resource)).map(OperatorCalls::token);
     }
 
     /**

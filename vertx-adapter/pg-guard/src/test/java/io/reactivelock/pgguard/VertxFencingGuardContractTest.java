@@ -7,6 +7,7 @@ import io.reactivelock.fencing.r2dbc.ConnectionsContract;
 import io.reactivelock.fencing.r2dbc.DurabilityContract;
 import io.reactivelock.fencing.r2dbc.EnforceContract;
 import io.reactivelock.fencing.r2dbc.FaultsContract;
+import io.reactivelock.fencing.r2dbc.FenceOffContract;
 import io.reactivelock.fencing.r2dbc.GuardObserverContract;
 import io.reactivelock.fencing.r2dbc.GuardSubject;
 import io.reactivelock.fencing.r2dbc.GuardUpgradeContract;
@@ -22,8 +23,8 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
 /**
- * The scenarios of the guard over R2DBC, with the one over the Vert.x client. Where SQL is what matters, its sessions look into the
- * schema of an attacker, too.
+ * The scenarios of the guard over R2DBC, with the one over the Vert.x client. Where SQL is what matters, its sessions
+ * look into the schema of an attacker, too.
  */
 @Tag("long")
 class VertxFencingGuardContractTest {
@@ -60,6 +61,13 @@ class VertxFencingGuardContractTest {
     @Nested
     class BulkAdvances extends BulkAdvanceContract {
         BulkAdvances() {
+            super(HOSTILE);
+        }
+    }
+
+    @Nested
+    class FencedOffTokens extends FenceOffContract {
+        FencedOffTokens() {
             super(HOSTILE);
         }
     }

@@ -97,6 +97,16 @@ record VertxFencingSubject(
     }
 
     @Override
+    public Mono<Boolean> fenceOff(String resource, long upTo) {
+        return mono(() -> guard.fenceOff(resource, upTo));
+    }
+
+    @Override
+    public Mono<FencingToken> highestToken(String resource) {
+        return mono(() -> guard.highestToken(resource)).flatMap(Mono::justOrEmpty);
+    }
+
+    @Override
     public Mono<Void> check(GuardSession session, String resource, FencingToken token) {
         return mono(() -> guard.check(((VertxSession) session).connection(), resource, token));
     }

@@ -58,7 +58,7 @@ public final class BulkAdvance {
                     "advance of resource '" + FencingGuardException.excerpt(first) + "' to token " + token.value(),
                     FenceSql.ADVANCE_ONE,
                     0,
-                    List.of(first, token.value(), token.holder().toString(), lockTimeoutMillis));
+                    List.of(first, token.value(), FenceArguments.holder(token), lockTimeoutMillis));
         }
         PresentedTokens presented = new PresentedTokens(asked);
         return new FenceCall(

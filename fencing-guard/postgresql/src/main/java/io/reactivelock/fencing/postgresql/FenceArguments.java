@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.postgresql;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuard;
 import java.util.Objects;
 
 /** Validation of the guard's arguments. */
@@ -8,7 +9,17 @@ final class FenceArguments {
     private static final int MAX_LENGTH = 512;
     private static final int MAX_EXPRESSION = 10_000;
 
+    /** Differs from the holder of a fenced-off row, which the trigger requires to be zero. Spells "nobody". */
+    private static final String PRESENTED_NOBODY = "000000000000000000006e6f626f6479";
+
     private FenceArguments() {}
+
+    /** Returns the holder to send. A token from another source can have the holder of a fenced-off row. (O4) */
+    static String holder(FencingToken token) {
+        return token.holder().equals(FencingGuard.NOBODY)
+                ? PRESENTED_NOBODY
+                : token.holder().toString();
+    }
 
     static void require(String resource, FencingToken token) {
         Objects.requireNonNull(token, "token");

@@ -160,6 +160,17 @@ public final class FenceErrors {
     }
 
     /**
+     * Tells whether a statement waited for a lock until the lock timeout.
+     *
+     * @param translated an error that this class has translated
+     * @return whether its direct cause has SQLSTATE 55P03
+     */
+    public boolean isLockTimeout(Throwable translated) {
+        Throwable cause = translated.getCause();
+        return cause != null && LOCK_TIMEOUT.equals(states.of(cause));
+    }
+
+    /**
      * Translates a {@linkplain #isReadOnly read-only error} after its connection was discarded. A retry may then reach
      * the primary.
      *

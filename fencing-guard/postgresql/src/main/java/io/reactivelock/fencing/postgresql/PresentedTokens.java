@@ -20,7 +20,7 @@ final class PresentedTokens {
         Object resources = entries.stream().map(Map.Entry::getKey).toArray(String[]::new);
         Object tokens = entries.stream().map(entry -> entry.getValue().value()).toArray(Long[]::new);
         Object holders = entries.stream()
-                .map(entry -> entry.getValue().holder().toString())
+                .map(entry -> FenceArguments.holder(entry.getValue()))
                 .toArray(String[]::new);
         return Stream.concat(Stream.of(resources, tokens, holders), Arrays.stream(others))
                 .toList();

@@ -11,6 +11,7 @@ import io.reactivelock.fencing.postgresql.BulkAdvance;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.internal.Connections;
@@ -116,6 +117,35 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
                             .forEach(one -> observation.advanced(one.getKey(), one.getValue(), since));
                     return next.answered(reply.written());
                 });
+    }
+
+    @Override
+    public Mono<Boolean> fenceOff(String resource, long upTo) {
+        FenceCall call = OperatorCalls.fenceOff(resource, upTo, options);
+        Mono<Boolean> fenced = connections
+                .inOneStatement(
+                        call.what(), connection -> Results.written(call.what(), Results.statement(connection, call)))
+                .map(reply -> reply.written() > 0)
+                .onErrorMap(e -> R2dbcErrors.ERRORS.own(call.what(), Stage.COMMIT, e))
+                .onErrorResume(
+                        R2dbcErrors.ERRORS::isLockTimeout,
+                        timeout -> text(OperatorCalls.blocker(resource))
+                                .onErrorReturn("")
+                                .flatMap(blocker -> Mono.error(OperatorCalls.blocked(call, blocker, timeout))));
+        return observed(new NestedWriteCheck(factory, resource).refuseInside(call.what(), fenced))
+                .onErrorStop(); // G11
+    }
+
+    @Override
+    public Mono<FencingToken> highestToken(String resource) {
+        return observed(text(OperatorCalls.highestToken(resource)))
+                .flatMap(reply -> Mono.justOrEmpty(OperatorCalls.token(reply)))
+                .onErrorStop(); // G11
+    }
+
+    private Mono<String> text(FenceCall call) {
+        return connections.ask(
+                call.what(), connection -> Results.only(Results.statement(connection, call), String.class));
     }
 
     @Override

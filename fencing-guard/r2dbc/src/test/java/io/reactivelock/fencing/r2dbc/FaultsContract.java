@@ -94,6 +94,22 @@ public abstract class FaultsContract extends GuardContract {
     }
 
     @Test
+    void aFenceOffWhoseReplyIsLostIsUnknownAndItsRepeatSucceeds() { // O4
+        guard = opened(database, proxy.host(), proxy.port(), 1, Map.of());
+        // some drivers prepare a statement in a round trip of its own, the first time
+        guard.fenceOff(resource, 1).block(PATIENCE);
+        proxy.swallowReplies();
+
+        Mono<Boolean> fenced = start(guard.fenceOff(resource, 40));
+        database.await("SELECT token FROM fencing_guard WHERE resource = '" + resource + "'", 40);
+        proxy.cut(Cut.RESET);
+
+        allFail(Flux.just(fenced), e -> assertKind(e, Kind.UNKNOWN));
+        proxy.heal();
+        assertThat(guard.fenceOff(resource, 40).block(PATIENCE)).isTrue();
+    }
+
+    @Test
     void aWriteSendsItsBeginAndItsCheckTogether() { // E5
         guard = opened(database, proxy.host(), proxy.port(), 1, Map.of());
         // some drivers prepare a statement in a round trip of its own, the first time

@@ -23,6 +23,10 @@ public interface GuardSubject {
 
     Mono<Void> advance(Map<String, FencingToken> tokens);
 
+    Mono<Boolean> fenceOff(String resource, long upTo);
+
+    Mono<FencingToken> highestToken(String resource);
+
     Mono<Void> check(GuardSession session, String resource, FencingToken token);
 
     Mono<Void> check(GuardSession session, Map<String, FencingToken> tokens);
@@ -58,7 +62,9 @@ public interface GuardSubject {
     /** How many bytes the request to commit has. */
     int commitBytes();
 
-    /** Where to cut a commit: after each byte of its header and of its end, and after every eighth of the text between. */
+    /**
+     * Where to cut a commit: after each byte of its header and of its end, and after every eighth of the text between.
+     */
     default int[] commitCuts() {
         int length = commitBytes();
         return IntStream.rangeClosed(1, length)

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuard;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Not for hostile sessions: the functions of the first release use the session's search_path. */
@@ -36,5 +38,22 @@ public abstract class GuardUpgradeContract extends GuardContract {
 
         assertThat(upgraded.write("a", token, session -> Mono.just("done")).block(PATIENCE))
                 .isEqualTo("done");
+    }
+
+    @Test
+    void fencesOffWithoutAnUpgradeOfTheSchema() { // O4
+        FencingToken token = Database.token(33);
+        GuardVersion.SECOND.start(own);
+        upgraded.advance("a", token).block(PATIENCE);
+
+        assertThat(upgraded.fenceOff("a", 33).block(PATIENCE)).isTrue();
+
+        assertThat(upgraded.highestToken("a").block(PATIENCE)).isEqualTo(new FencingToken(33, FencingGuard.NOBODY));
+        allFail(
+                Flux.just(
+                        upgraded.advance("a", token),
+                        upgraded.update("a", token, "DELETE FROM fencing_guard_operation")),
+                GuardContract::stale);
+        upgraded.advance("a", Database.token(34)).block(PATIENCE);
     }
 }

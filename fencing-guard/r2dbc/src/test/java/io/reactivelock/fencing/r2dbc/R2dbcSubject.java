@@ -56,6 +56,16 @@ public record R2dbcSubject(ConnectionFactory connections, ConnectionPool pool, R
     }
 
     @Override
+    public Mono<Boolean> fenceOff(String resource, long upTo) {
+        return guard.fenceOff(resource, upTo);
+    }
+
+    @Override
+    public Mono<FencingToken> highestToken(String resource) {
+        return guard.highestToken(resource);
+    }
+
+    @Override
     public Mono<Void> check(GuardSession session, String resource, FencingToken token) {
         return guard.check(((R2dbcSession) session).connection(), resource, token);
     }

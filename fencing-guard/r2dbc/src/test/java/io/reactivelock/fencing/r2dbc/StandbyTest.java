@@ -80,6 +80,10 @@ class StandbyTest {
                 Kind.TRANSIENT,
                 Flux.just(
                         guard.advance(resource, token),
+                        guard.fenceOff(resource, 33),
+                        guard.fenceOff("without a fence", 33),
+                        guard.highestToken(resource),
+                        guard.highestToken("without a fence"),
                         guard.write(resource, token, it -> Mono.empty()),
                         guard.update(resource, token, "DELETE FROM log WHERE false", it -> it)));
         refusesAll(

@@ -1,0 +1,119 @@
+package io.reactivelock.fencing.postgresql;
+
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+import static io.reactivelock.fencing.postgresql.FenceFunction.parameter;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.FencingGuardOptions;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The calls behind {@link FencingGuard#fenceOff} and {@link FencingGuard#highestToken}, for drivers. Send them in
+ * auto-commit. They use no function of the schema, so they need no upgrade. The methods send nothing, and throw
+ * immediately for invalid arguments. Thread-safe.
+ */
+public final class OperatorCalls {
+    private static final String OF_RESOURCE = " WHERE resource OPERATOR(pg_catalog.=) " + parameter(1, "text");
+    private static final String UP_TO = parameter(2, "int8");
+    private static final String IF_HIGHER = "CASE WHEN token OPERATOR(pg_catalog.>) " + UP_TO + " THEN ";
+
+    /**
+     * Rewrites a higher fence unchanged. The update count then tells whether the fence exists, even if it was advanced
+     * or deleted during the wait, and the commit waits for a synchronous standby in each case.
+     */
+    private static final String FENCE_OFF = "UPDATE fencing_guard SET token = " + IF_HIGHER + "token ELSE " + UP_TO
+            + " END, holder = " + IF_HIGHER + "holder ELSE '" + FencingGuard.NOBODY + "' END, advanced_at = "
+            + IF_HIGHER + "advanced_at ELSE pg_catalog.now() END" + OF_RESOURCE
+            + " AND " + FenceSql.limitLockWaits(parameter(3, "int4::pg_catalog.text"));
+
+    /** A standby cannot assign a transaction id, so it fails as it does for a write. */
+    private static final String HIGHEST = "SELECT CASE WHEN pg_catalog.pg_is_in_recovery()"
+            + " THEN pg_catalog.pg_current_xact_id()::pg_catalog.text"
+            + " ELSE coalesce((SELECT pg_catalog.concat(token, '@', holder) FROM fencing_guard" + OF_RESOURCE
+            + "), '') END";
+
+    /** The row's xmax is the transaction that locks it. Every role may read these columns of another session. */
+    private static final String BLOCKER = "SELECT coalesce((SELECT"
+            + " pg_catalog.format('pid %s, user %L, application %L', pid, usename, application_name)"
+            + " FROM pg_catalog.pg_stat_activity WHERE backend_xid OPERATOR(pg_catalog.=)"
+            + " (SELECT xmax FROM fencing_guard" + OF_RESOURCE + ") LIMIT 1), '')";
+
+    private OperatorCalls() {}
+
+    /**
+     * Returns the call that rejects all tokens up to a value.
+     *
+     * @param resource the resource to protect
+     * @param upTo the highest token to reject, 1 to {@link PostgresFence#MAX_TOKEN}
+     * @param options the options with the lock timeout
+     * @return the call; its update count is 1, or 0 if the resource has no fence
+     */
+    public static FenceCall fenceOff(String resource, long upTo, FencingGuardOptions options) {
+        FenceArguments.requireName("resource", resource);
+        if (upTo < 1 || upTo > PostgresFence.MAX_TOKEN) {
+            throw new IllegalArgumentException("upTo must be 1 to " + PostgresFence.MAX_TOKEN + ", but was " + upTo);
+        }
+        int lockTimeoutMillis = (int) options.lockTimeout().toMillis();
+        return new FenceCall(
+                "fenceOff of resource '" + excerpt(resource) + "' up to token " + upTo,
+                FENCE_OFF,
+                0,
+                List.of(resource, upTo, lockTimeoutMillis));
+    }
+
+    /**
+     * Returns the call that reads a fence. It waits for no row lock, and fails on a standby.
+     *
+     * @param resource the protected resource
+     * @return the call; its result is one row with a text for {@link #token}
+     */
+    public static FenceCall highestToken(String resource) {
+        FenceArguments.requireName("resource", resource);
+        return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", HIGHEST, 0, List.of(resource));
+    }
+
+    /**
+     * Parses the result of {@link #highestToken}.
+     *
+     * @param reply the text of the only row
+     * @return the highest token, or empty if the resource has no fence
+     */
+    public static Optional<FencingToken> token(String reply) {
+        if (reply.isEmpty()) {
+            return Optional.empty();
+        }
+        int at = reply.indexOf('@');
+        return Optional.of(new FencingToken(Long.parseLong(reply, 0, at, 10), Holder.parse(reply.substring(at + 1))));
+    }
+
+    /**
+     * Returns the call that finds the session that locks a fence. Send it after a lock timeout.
+     *
+     * @param resource the protected resource
+     * @return the call; its result is one row with a text for {@link #blocked}
+     */
+    public static FenceCall blocker(String resource) {
+        return new FenceCall("search for the blocking session", BLOCKER, 0, List.of(resource));
+    }
+
+    /**
+     * Explains the lock timeout of {@link #fenceOff}.
+     *
+     * @param call the call that timed out
+     * @param blocker the result of {@link #blocker}, or an empty text if the session is unknown
+     * @param timeout the translated lock timeout
+     * @return the guard's exception
+     */
+    public static FencingGuardException blocked(FenceCall call, String blocker, Throwable timeout) {
+        return new FencingGuardException(
+                Kind.TRANSIENT,
+                call.what() + ": a transaction on this resource outlasted the lock timeout; try again"
+                        + (blocker.isEmpty() ? "" : ", or end its session (" + blocker + ")"),
+                timeout.getCause());
+    }
+}
