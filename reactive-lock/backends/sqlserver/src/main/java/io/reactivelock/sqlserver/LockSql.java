@@ -66,6 +66,45 @@ final class LockSql {
                 AND (released = @holder OR holder = @holder AND held_until > SYSUTCDATETIME())
             """;
 
+    /** The number of rows that a step of a pass covers, held or not. */
+    static final int ROWS_PER_STEP = 500;
+
+    /** Precedes a directory's read. Returns a row of one column on a readable replica, which may be out of date. */
+    static final String IF_READ_ONLY = """
+            SELECT DB_NAME() AS replica
+            WHERE CAST(DATABASEPROPERTYEX(DB_NAME(), 'Updateability') AS nvarchar(128)) = 'READ_ONLY';
+            """;
+
+    /** Times are in microseconds. A free lock has no remaining time. */
+    private static final String LISTED = """
+            name, holder, token,
+                CASE WHEN released IS NULL THEN DATEDIFF_BIG(microsecond, SYSUTCDATETIME(), held_until)
+                    ELSE 0 END AS remaining,
+                %s AS clock
+            FROM reactive_lock""".formatted(CLOCK);
+
+    static final String INSPECT = "SELECT " + LISTED + " WHERE name = @name";
+
+    /** Returns free rows too, so that the number of rows bounds the work. One more row starts the next step. */
+    static final String LIST = "SELECT TOP (" + (ROWS_PER_STEP + 1) + ") " + LISTED
+            + " WHERE name >= @first AND name < @below ORDER BY name";
+
+    /** Replaces a holder by its stand-in. It checks {@code released} for the same reason as {@link #renew}. */
+    static final String REVOKE = """
+            UPDATE reactive_lock WITH (UPDLOCK, ROWLOCK)
+            SET holder = @standIn
+            OUTPUT inserted.token
+            WHERE name = @name AND token = @token AND holder IN (@holder, @standIn)
+                AND held_until > SYSUTCDATETIME() AND released IS NULL
+            """;
+
+    /** Frees a revoked grant. The token tells two revocations of one holder apart. */
+    static final String RELEASE_REVOKED = """
+            UPDATE reactive_lock WITH (UPDLOCK, ROWLOCK)
+            SET held_until = SYSUTCDATETIME(), released = @standIn
+            WHERE name = @name AND token = @token AND holder = @standIn AND held_until > SYSUTCDATETIME()
+            """;
+
     private LockSql() {}
 
     /**

@@ -1,6 +1,7 @@
 package io.reactivelock.sqlserver;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.reactivelock.sqlserver.StoredBytes.bytes;
+import static io.reactivelock.sqlserver.StoredBytes.holder;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Row;
@@ -13,6 +14,7 @@ import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.sql.internal.SqlServerConnections;
@@ -21,6 +23,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -164,21 +167,6 @@ public final class SqlServerLockBackend implements LockBackend {
                 .onErrorMap(e -> !SqlServerFailure.isDuplicateKey(e), e -> SqlServerErrors.of(lockName, e));
     }
 
-    private static byte[] bytes(String name) {
-        return name.getBytes(UTF_8);
-    }
-
-    private static byte[] bytes(Holder holder) {
-        return ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(holder.high())
-                .putLong(holder.low())
-                .array();
-    }
-
-    private static Holder holder(ByteBuffer bytes) {
-        return new Holder(bytes.getLong(), bytes.getLong());
-    }
-
     private static int millis(Duration leaseTime) {
         return (int) LEASE_TIMES.roundUp(leaseTime).toMillis();
     }
@@ -191,6 +179,11 @@ public final class SqlServerLockBackend implements LockBackend {
     @Override
     public Consistency consistency() {
         return Consistency.FAILOVER_CAN_GRANT_TWICE;
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(new SqlServerDirectory(connections));
     }
 
     @Override

@@ -29,6 +29,16 @@ class LockSqlTest {
             Set.of("name"),
             LockSql.RELEASE,
             Set.of("name", "holder"),
+            LockSql.IF_READ_ONLY,
+            Set.of(),
+            LockSql.INSPECT,
+            Set.of("name"),
+            LockSql.LIST,
+            Set.of("first", "below"),
+            LockSql.REVOKE,
+            Set.of("name", "token", "holder", "standIn"),
+            LockSql.RELEASE_REVOKED,
+            Set.of("name", "token", "standIn"),
             LockSql.renew(2),
             Set.of("name0", "holder0", "millis0", "name1", "holder1", "millis1"));
 

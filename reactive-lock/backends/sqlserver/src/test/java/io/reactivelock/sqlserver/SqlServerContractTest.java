@@ -4,7 +4,7 @@ import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.testkit.LockBackendContract;
+import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import reactor.core.publisher.Mono;
 
 /** Runs where {@code -Dreactivelock.sqlserver=r2dbc:mssql://user:password@host/database} names a server. */
 @Execution(ExecutionMode.CONCURRENT)
-class SqlServerContractTest implements LockBackendContract {
+class SqlServerContractTest implements LockListingContract {
     @RegisterExtension
     static final OptionalServerExtension SQL_SERVER = new OptionalServerExtension(OptionalServer.SQL_SERVER);
 
@@ -46,6 +46,11 @@ class SqlServerContractTest implements LockBackendContract {
     @Override
     public LockBackend another() {
         return SqlServerLockBackend.create(pool);
+    }
+
+    @Override
+    public int locksForSeveralSteps() {
+        return LockSql.ROWS_PER_STEP + 1;
     }
 
     @Override

@@ -1,0 +1,121 @@
+package io.reactivelock.sqlserver;
+
+import static io.reactivelock.sqlserver.StoredBytes.bytes;
+
+import io.r2dbc.spi.Row;
+import io.r2dbc.spi.Statement;
+import io.reactivelock.Holder;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LockListing;
+import io.reactivelock.sql.internal.SqlServerConnections;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The directory of the locks. Each call is one request. Waiters poll, so the table knows none. (O1, O2, O3) */
+final class SqlServerDirectory implements LockDirectory, LockListing {
+    /** No UTF-8 text has this byte, so a prefix with it sorts after all names of the prefix. */
+    private static final byte ABOVE_ALL_TEXT = (byte) 0xFF;
+
+    private final SqlServerConnections connections;
+
+    SqlServerDirectory(SqlServerConnections connections) {
+        this.connections = connections;
+    }
+
+    @Override
+    public Mono<ListedLock> inspect(String name) {
+        return read(name, LockSql.INSPECT, statement -> statement.bind("name", bytes(name)))
+                .flatMap(rows -> Mono.justOrEmpty(held(rows).stream().findFirst()));
+    }
+
+    @Override
+    public Optional<LockListing> listing() {
+        return Optional.of(this);
+    }
+
+    @Override
+    public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
+        String first = cursor != null && cursor.startsWith(prefix) ? cursor : prefix;
+        byte[] from = first.isEmpty() ? new byte[] {0} : bytes(first);
+        byte[] below = Arrays.copyOf(bytes(prefix), bytes(prefix).length + 1);
+        below[below.length - 1] = ABOVE_ALL_TEXT;
+        return read("", LockSql.LIST, statement -> statement.bind("first", from).bind("below", below))
+                .map(SqlServerDirectory::page);
+    }
+
+    /** Makes a step of the held rows. A row beyond a full step starts the next one. */
+    static ListedPage page(List<ListedLock> rows) {
+        int step = LockSql.ROWS_PER_STEP;
+        return rows.size() > step
+                ? new ListedPage(held(rows.subList(0, step)), rows.get(step).name())
+                : new ListedPage(held(rows), null);
+    }
+
+    private static List<ListedLock> held(List<ListedLock> rows) {
+        return rows.stream().filter(lock -> !lock.holds().isEmpty()).toList();
+    }
+
+    @Override
+    public Mono<Boolean> revoke(String name, ListedHold hold) {
+        UnaryOperator<Statement> bind =
+                statement -> grant(statement, name, hold).bind("holder", bytes(hold.holder()));
+        return send(name, LockSql.REVOKE, bind, row -> true).map(rows -> !rows.isEmpty());
+    }
+
+    @Override
+    public Mono<Void> release(String name, ListedHold hold) {
+        return send(name, LockSql.RELEASE_REVOKED, statement -> grant(statement, name, hold), row -> true)
+                .then();
+    }
+
+    private static Statement grant(Statement statement, String name, ListedHold hold) {
+        return statement
+                .bind("name", bytes(name))
+                .bind("standIn", bytes(hold.standIn()))
+                .bind("token", hold.token());
+    }
+
+    private Mono<List<ListedLock>> read(String name, String sql, UnaryOperator<Statement> bind) {
+        return send(name, LockSql.IF_READ_ONLY + sql, bind, SqlServerDirectory::lock);
+    }
+
+    /** Reads a row as a lock, which has no hold if it is free. */
+    private static ListedLock lock(Row row) {
+        if (row.getMetadata().getColumnMetadatas().size() == 1) {
+            throw SqlServerErrors.readOnly(value(row, 0, String.class));
+        }
+        String name = StoredBytes.name(value(row, 0, ByteBuffer.class));
+        Holder holder = StoredBytes.holder(value(row, 1, ByteBuffer.class));
+        long token = value(row, 2, Long.class);
+        long remaining = value(row, 3, Long.class);
+        long now = value(row, 4, Long.class);
+        // The token is the time of the grant, unless an earlier token or a fence was ahead of the clock.
+        Duration heldFor = token <= now ? Duration.of(now - token, ChronoUnit.MICROS) : null;
+        ListedHold hold = new ListedHold(holder, 1, token, Duration.of(remaining, ChronoUnit.MICROS), heldFor);
+        return new ListedLock(name, 1, remaining > 0 ? List.of(hold) : List.of(), 0, List.of());
+    }
+
+    private static <T> T value(Row row, int index, Class<T> type) {
+        return Objects.requireNonNull(row.get(index, type));
+    }
+
+    private <T> Mono<List<T>> send(String name, String sql, UnaryOperator<Statement> bind, Function<Row, T> read) {
+        return connections
+                .send(sql, bind, read)
+                .collectList()
+                .onErrorMap(e -> SqlServerErrors.of(name, e))
+                .onErrorStop(); // G11
+    }
+}
