@@ -26,7 +26,7 @@ final class LockCommand<T> extends Mono<T> {
     final String lockName;
     final byte[] key;
 
-    /** The first 16 bytes of the argument; null for a heartbeat and its checks. */
+    /** The first 16 bytes of the argument; null for a heartbeat, its checks and an operator's command. */
     final @Nullable Holder holder;
 
     final Template<T> template;
@@ -102,6 +102,12 @@ final class LockCommand<T> extends Mono<T> {
         byte[] key = ScriptFormat.bytes(batcher.keys.of(Objects.requireNonNull(lockName, "lockName")));
         return onAssembly(
                 new LockCommand<>(batcher, template, lockName, key, Objects.requireNonNull(holder, "holder")));
+    }
+
+    /** Creates a command of {@code directory.lua}, whose template has the whole argument. */
+    static <T> Mono<T> ofOperator(CommandBatcher batcher, Template<T> template, String lockName) {
+        byte[] key = ScriptFormat.bytes(batcher.keys.of(Objects.requireNonNull(lockName, "lockName")));
+        return onAssembly(new LockCommand<>(batcher, template, lockName, key, null));
     }
 
     /** Creates a heartbeat or a check. These have a key, but neither a holder nor a lock name. */

@@ -53,11 +53,16 @@ final class MasterCheck implements RedisConnectionStateListener {
 
     /** Emits whether the server answers and is not known to be a replica. Never fails. */
     static Mono<Boolean> reachesMaster(StatefulConnection<String, String> connection) {
+        return isReplica(connection).map(replica -> !replica).onErrorReturn(false);
+    }
+
+    /** Emits whether the server says that it is a replica. Fails if it does not answer. */
+    static Mono<Boolean> isReplica(StatefulConnection<String, String> connection) {
         return RedisScript.send(
                         connection, CommandType.INFO, () -> RedisScript.args().add("replication"))
-                .map(replication -> !replication.contains("role:slave"))
-                .defaultIfEmpty(true)
-                .onErrorResume(e -> Mono.just(e instanceof RedisCommandExecutionException));
+                .map(replication -> replication.contains("role:slave"))
+                .defaultIfEmpty(false)
+                .onErrorReturn(RedisCommandExecutionException.class, false);
     }
 
     /** Starts to check a connection. Call it before the first command is sent. */

@@ -16,6 +16,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
@@ -353,6 +354,11 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
     @Override
     public Optional<LockNotes> notes() {
         return locks.notes();
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return locks.directory();
     }
 
     @Override

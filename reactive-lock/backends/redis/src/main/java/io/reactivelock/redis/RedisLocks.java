@@ -7,6 +7,7 @@ import io.reactivelock.redis.LockCommand.Template;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
@@ -39,6 +40,7 @@ final class RedisLocks extends ScriptBackend {
     private final RedisConnections connections;
     private final RedisRenewals renewals;
     private final RedisPermits permits;
+    private final RedisDirectory directory;
     private final String retentionDigits;
 
     RedisLocks(RedisConnections connections, RedisOptions options) {
@@ -56,6 +58,7 @@ final class RedisLocks extends ScriptBackend {
         this.renewals = new RedisRenewals(scripts.renew(), batcher.keys, connections);
         this.permits =
                 new RedisPermits(connections, options, channel + ":permits", Mono.defer(this::ping), connections.timer);
+        this.directory = RedisDirectory.ofLocks(connections, batcher.keys, options.legacyKeyPrefix());
         this.retentionDigits =
                 String.format(Locale.ROOT, "%07d", options.retention().toSeconds());
     }
@@ -119,6 +122,11 @@ final class RedisLocks extends ScriptBackend {
     @Override
     public Optional<LockNotes> notes() {
         return Optional.of(new RedisNotes(options.keyPrefix(), connections));
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(directory);
     }
 
     @Override

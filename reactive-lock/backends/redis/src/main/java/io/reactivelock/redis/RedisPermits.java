@@ -7,6 +7,7 @@ import io.reactivelock.Permits;
 import io.reactivelock.redis.LockCommand.Template;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
@@ -29,6 +30,7 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
     private final CommandBatcher renewals;
     private final Mono<Void> ping;
     private final PermitLines lines;
+    private final RedisDirectory directory;
 
     /** Null for a polling backend. */
     private final @Nullable RedisSignals signals;
@@ -37,6 +39,7 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
         super(connections, options, ScriptKeys.ofPermits(connections.discovered, options.keyPrefix()), SCRIPT, channel);
         this.renewals = new CommandBatcher(connections.renewals, connections.renewalsMaster, batcher.keys, SCRIPT);
         this.ping = ping;
+        this.directory = RedisDirectory.ofPermits(connections, batcher.keys);
         LocalTurns turns = new LocalTurns();
         this.lines = new PermitLines(turns, timer);
         this.signals = connections.pubSub == null
@@ -94,6 +97,11 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
     @Override
     public Optional<WaitQueue> waitQueue() {
         return signals == null ? Optional.empty() : Optional.of(this);
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(directory);
     }
 
     @Override

@@ -64,10 +64,21 @@ final class ScriptKeys {
      * first closing brace, so the name's own are escaped. A prefix has no braces. (A8)
      */
     static String key(String prefix, String name, String suffix) {
-        String tag = name.indexOf('}') < 0 && name.indexOf('%') < 0
+        return prefix + ":{" + tag(name) + '}' + suffix;
+    }
+
+    static String tag(String name) {
+        return name.indexOf('}') < 0 && name.indexOf('%') < 0
                 ? name
                 : name.replace("%", "%25").replace("}", "%7D");
-        return prefix + ":{" + tag + '}' + suffix;
+    }
+
+    /** Returns the kinds of keys of which a held or awaited name has at least one. */
+    List<KeyPattern> patterns() {
+        KeyPattern current = new KeyPattern(prefix, suffix);
+        return legacyPrefix == null
+                ? List.of(current)
+                : List.of(current, new KeyPattern(legacyPrefix, ":lock"), new KeyPattern(legacyPrefix, ":wait"));
     }
 
     /** Returns the key of a name's lock or permits. */

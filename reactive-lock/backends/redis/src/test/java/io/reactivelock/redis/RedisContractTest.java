@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-class RedisContractTest implements WaitQueueContract, LockNotesContract, ForeignEntryContract {
+class RedisContractTest implements WaitQueueContract, LockNotesContract, ForeignEntryContract, RedisDirectoryContract {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 

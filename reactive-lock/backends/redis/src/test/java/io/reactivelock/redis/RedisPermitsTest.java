@@ -32,7 +32,7 @@ class RedisPermitsTest {
     }
 
     @Nested
-    class OfABackend implements PermitsContract {
+    class OfABackend implements PermitsContract, RedisDirectoryContract {
         @Override
         public LockBackend backend() {
             return fixture.backend.permits().orElseThrow();

@@ -1,0 +1,148 @@
+package io.reactivelock.redis;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.lettuce.core.RedisCommandExecutionException;
+import io.lettuce.core.api.StatefulConnection;
+import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
+import io.lettuce.core.cluster.models.partitions.RedisClusterNode;
+import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.output.CommandOutput;
+import io.lettuce.core.protocol.AsyncCommand;
+import io.lettuce.core.protocol.Command;
+import io.lettuce.core.protocol.CommandArgs;
+import io.lettuce.core.protocol.ProtocolKeyword;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * Finds lock names with SCAN. A pass has one round for each key pattern on each master. Its cursor names the set of a
+ * Cluster's masters too: a SCAN cursor means nothing to another server, so a pass starts again if that set changes.
+ */
+final class KeyScan {
+    /** The keys that one SCAN visits. Redis can exceed this by the rest of one hash bucket. */
+    static final int KEYS_PER_STEP = 500;
+
+    private static final Pattern CURSOR = Pattern.compile("(\\p{XDigit}{1,8})-(\\d{1,6})-(\\d{1,40})");
+    private static final String START = "0";
+
+    private final List<KeyPattern> patterns;
+
+    /** The place of a step in its pass. */
+    record Position(int masters, int round, String scanCursor) {
+        String text() {
+            return Integer.toHexString(masters) + '-' + round + '-' + scanCursor;
+        }
+    }
+
+    /** The names that one SCAN found, held or not, and the cursor of the next step. */
+    record Step(List<String> names, @Nullable String next) {}
+
+    KeyScan(List<KeyPattern> patterns) {
+        this.patterns = patterns;
+    }
+
+    Position position(@Nullable String cursor) {
+        if (cursor == null) {
+            return new Position(0, 0, START);
+        }
+        Matcher parts = CURSOR.matcher(cursor);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException(
+                    "a cursor must come from the previous step, but was '%.100s'".formatted(cursor));
+        }
+        return new Position(
+                Integer.parseUnsignedInt(parts.group(1), 16), Integer.parseInt(parts.group(2)), parts.group(3));
+    }
+
+    Mono<Step> step(StatefulConnection<String, String> connection, String prefix, Position asked) {
+        if (!(connection instanceof StatefulRedisClusterConnection<String, String> cluster)) {
+            return scan(connection, prefix, validate(asked, 0, 1), 1);
+        }
+        List<String> masters = cluster.getPartitions().stream()
+                .filter(node -> node.getRole().isUpstream() && !node.hasNoSlots())
+                .map(RedisClusterNode::getNodeId)
+                .sorted()
+                .toList();
+        if (masters.isEmpty()) {
+            return Mono.error(new RedisCommandExecutionException("CLUSTERDOWN no master has slots"));
+        }
+        Position from = validate(asked, masters.hashCode(), masters.size());
+        return Mono.fromFuture(() -> cluster.getConnectionAsync(masters.get(from.round() / patterns.size())), true)
+                // Lettuce would buffer the SCAN until the node is back. (G7)
+                .flatMap(node -> node.isOpen()
+                        ? scan(node, prefix, from, masters.size())
+                        : Mono.error(RedisErrors.notConnected(node)));
+    }
+
+    private Position validate(Position asked, int masters, int servers) {
+        boolean fits = asked.masters() == masters && asked.round() < servers * patterns.size();
+        return fits ? asked : new Position(masters, 0, START);
+    }
+
+    private Mono<Step> scan(StatefulConnection<String, String> server, String prefix, Position from, int servers) {
+        KeyPattern pattern = patterns.get(from.round() % patterns.size());
+        return Mono.fromFuture(() -> send(server, from.scanCursor(), pattern.glob(prefix)))
+                .map(reply -> {
+                    String scanCursor = reply.get(0);
+                    int round = scanCursor.equals(START) ? from.round() + 1 : from.round();
+                    List<String> names = reply.stream()
+                            .skip(1)
+                            .map(pattern::name)
+                            .filter(Objects::nonNull)
+                            .toList();
+                    boolean isLast = round == servers * patterns.size();
+                    return new Step(names, isLast ? null : new Position(from.masters(), round, scanCursor).text());
+                });
+    }
+
+    private static AsyncCommand<String, String, List<String>> send(
+            StatefulConnection<String, String> server, String cursor, String glob) {
+        CommandArgs<String, String> args = RedisScript.args()
+                .add(cursor)
+                .add("MATCH")
+                .add(ScriptFormat.bytes(glob))
+                .add("COUNT")
+                .add(KEYS_PER_STEP);
+        var command = new AsyncCommand<>(new Command<>(OnMaster.SCAN, new ScanReply(), args));
+        server.dispatch(command);
+        return command;
+    }
+
+    /** A connection with {@code ReadFrom} would send Lettuce's own SCAN to a replica. */
+    @SuppressWarnings("deprecation") // the name() of an enum implements a deprecated method
+    private enum OnMaster implements ProtocolKeyword {
+        SCAN;
+
+        @Override
+        public byte[] getBytes() {
+            return name().getBytes(US_ASCII);
+        }
+    }
+
+    /**
+     * Reads the cursor, then the keys. If a reply is cut off, Lettuce reads the repeated reply into the same output. So
+     * only the last array counts, and the string before it.
+     */
+    private static final class ScanReply extends CommandOutput<String, String, List<String>> {
+        ScanReply() {
+            super(StringCodec.UTF8, new ArrayList<>());
+        }
+
+        @Override
+        public void multi(int count) {
+            output.subList(0, Math.max(0, output.size() - 1)).clear();
+        }
+
+        @Override
+        public void set(ByteBuffer bytes) {
+            output.add(codec.decodeValue(bytes));
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package io.reactivelock.redis;
+
+import io.lettuce.core.RedisCommandExecutionException;
+import io.lettuce.core.api.StatefulConnection;
+import io.reactivelock.Holder;
+import io.reactivelock.redis.LockCommand.Template;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.ListedWaiter;
+import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LockListing;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * The directory of the locks or the permits of one key prefix, on {@code directory.lua}. It has its own batches on the
+ * connection for commands, so renewals never queue behind it. (O2)
+ */
+final class RedisDirectory implements LockDirectory, LockListing {
+    private static final RedisScript LOCKS = script("", "directory-lock.lua");
+    private static final RedisScript PERMITS = script("", "directory-permits.lua");
+    private static final Template<String> INSPECT = Template.of("inspect", RedisDirectory::description);
+    private static final Template<String> LIST = Template.of("list", RedisDirectory::description);
+
+    /** The most names that a step reads at once. Other commands on the connection wait for no more than these. */
+    private static final int READS_IN_FLIGHT = 200;
+
+    private final RedisConnections connections;
+    private final CommandBatcher batcher;
+    private final KeyScan scan;
+
+    private RedisDirectory(RedisConnections connections, ScriptKeys keys, RedisScript script) {
+        this.connections = connections;
+        this.batcher = new CommandBatcher(connections.commands, connections.commandsMaster, keys, script);
+        this.scan = new KeyScan(keys.patterns());
+    }
+
+    static RedisDirectory ofLocks(RedisConnections connections, ScriptKeys keys, @Nullable String legacyPrefix) {
+        RedisScript script = legacyPrefix == null
+                ? LOCKS
+                : script(LockScripts.declareLegacyPrefix(legacyPrefix), "directory-lock.lua", "directory-legacy.lua");
+        return new RedisDirectory(connections, keys, script);
+    }
+
+    static RedisDirectory ofPermits(RedisConnections connections, ScriptKeys keys) {
+        return new RedisDirectory(connections, keys, PERMITS);
+    }
+
+    private static RedisScript script(String constants, String... formats) {
+        return RedisScript.of(constants
+                + Stream.of(formats)
+                        .map(file -> "function(...)\n" + RedisScript.source(file) + "\nend")
+                        .collect(Collectors.joining(", ", "local FORMATS = {", "}\n"))
+                + RedisScript.source("directory.lua"));
+    }
+
+    @Override
+    public Mono<ListedLock> inspect(String name) {
+        Mono<ListedLock> read = read(INSPECT, name);
+        return onMaster(name, connection -> Mono.just(connection)).then(read);
+    }
+
+    @Override
+    public Optional<LockListing> listing() {
+        return Optional.of(this);
+    }
+
+    /** Scans outside a script, because a script behind a proxy would see a single shard. */
+    @Override
+    public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
+        Objects.requireNonNull(prefix, "prefix");
+        KeyScan.Position from = scan.position(cursor);
+        return onMaster(RedisErrors.NO_LOCK, connection -> scan.step(connection, prefix, from))
+                .flatMap(step -> Flux.fromIterable(step.names())
+                        .flatMap(name -> read(LIST, name), READS_IN_FLIGHT)
+                        .collectList()
+                        .map(locks -> new ListedPage(locks, step.next())))
+                .onErrorStop(); // G11
+    }
+
+    @Override
+    public Mono<Boolean> revoke(String name, ListedHold hold) {
+        return change("revoke", name, hold);
+    }
+
+    @Override
+    public Mono<Void> release(String name, ListedHold hold) {
+        return change("release", name, hold).then();
+    }
+
+    private Mono<Boolean> change(String action, String name, ListedHold hold) {
+        String argument = action + ' ' + hold.holder() + ' ' + hold.standIn() + ' ' + hold.token();
+        return LockCommand.ofOperator(batcher, Template.of(argument, ScriptFormat::isDone), name);
+    }
+
+    private Mono<ListedLock> read(Template<String> template, String name) {
+        return LockCommand.ofOperator(batcher, template, name).map(line -> parse(name, line));
+    }
+
+    /** Refuses a replica, which would answer reads with old data. In a Cluster, the keys lead to their masters. */
+    private <T> Mono<T> onMaster(String name, Function<StatefulConnection<String, String>, Mono<T>> call) {
+        LazyConnection<?> commands = connections.commands;
+        return commands.get()
+                .flatMap(opened ->
+                        commands.watch(opened, requireMaster(opened).then(Mono.defer(() -> call.apply(opened)))))
+                .onErrorMap(e -> RedisErrors.map(name, commands.server(), e));
+    }
+
+    private Mono<Void> requireMaster(StatefulConnection<String, String> connection) {
+        Throwable refusal = connections.commandsMaster.refusal(connection);
+        if (refusal != null) {
+            return Mono.error(refusal);
+        }
+        if (connections.topology == RedisTopology.CLUSTER) {
+            return Mono.empty();
+        }
+        return MasterCheck.isReplica(connection)
+                .filter(Boolean::booleanValue)
+                .flatMap(replica -> Mono.error(new RedisCommandExecutionException("READONLY it is a replica")));
+    }
+
+    private static @Nullable String description(String reply, int from, int to) {
+        return to - from == 1 ? null : reply.substring(from, to);
+    }
+
+    private static ListedLock parse(String name, String line) {
+        String[] words = line.split(" ", -1);
+        List<ListedHold> holds = new ArrayList<>();
+        List<ListedWaiter> waiters = new ArrayList<>();
+        for (int i = 2; i < words.length; i++) {
+            String[] parts = words[i].substring(1).split(",", -1);
+            Holder holder = Holder.parse(parts[0]);
+            if (words[i].charAt(0) == 'w') {
+                waiters.add(new ListedWaiter(holder, micros(parts[1])));
+            } else {
+                Duration remaining = Duration.ofMillis(Long.parseLong(parts[3]));
+                holds.add(new ListedHold(
+                        holder, Integer.parseInt(parts[1]), Long.parseLong(parts[2]), remaining, micros(parts[4])));
+            }
+        }
+        return new ListedLock(name, Integer.parseInt(words[0]), holds, Long.parseLong(words[1]), waiters);
+    }
+
+    private static @Nullable Duration micros(String digits) {
+        return digits.isEmpty() ? null : ScriptFormat.ofMicros(Long.parseLong(digits));
+    }
+}
