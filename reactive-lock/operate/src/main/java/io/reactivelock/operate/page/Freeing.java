@@ -1,0 +1,68 @@
+package io.reactivelock.operate.page;
+
+import io.reactivelock.operate.Revocation;
+import io.reactivelock.operate.RevokeStep;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * One revocation from the page. It runs on its own subscription, so it goes on if the browser leaves. A slow one is
+ * answered with the steps so far, before a proxy gives up, and the browser then follows the lock itself.
+ */
+final class Freeing {
+    private static final Logger LOG = Loggers.getLogger(LockPage.class);
+    static final Duration REPLY_TIME = Duration.ofSeconds(20);
+
+    private final List<RevokeStep> steps = new CopyOnWriteArrayList<>();
+    private final Sinks.One<PageReply> reply = Sinks.one();
+    private final Source source;
+    private final PageViewer viewer;
+
+    Freeing(Source source, PageViewer viewer) {
+        this.source = source;
+        this.viewer = viewer;
+    }
+
+    Mono<PageReply> start(Revocation revocation, Gate gate) {
+        gate.admit(() -> run(revocation)).subscribe(reply::tryEmitValue, reply::tryEmitError);
+        return reply.asMono()
+                .timeout(
+                        REPLY_TIME,
+                        Mono.fromSupplier(() -> reply(202, null)),
+                        source.operations().scheduler());
+    }
+
+    private Mono<PageReply> run(Revocation revocation) {
+        return source.operations()
+                .revoke(revocation)
+                .doOnNext(this::happened)
+                .then(Mono.fromSupplier(() -> reply(200, null)))
+                .onErrorResume(failure -> {
+                    LOG.warn("a revocation from the page has stopped; repeat it to finish it", failure);
+                    return Mono.just(reply(502, viewer.explain(failure)));
+                });
+    }
+
+    private void happened(RevokeStep step) {
+        steps.add(step);
+        if (step.kind() == RevokeStep.Kind.WAITING) {
+            reply.tryEmitValue(reply(202, null));
+        }
+    }
+
+    private PageReply reply(int status, @Nullable String error) {
+        List<Json> done = steps.stream()
+                .map(step -> new Json()
+                        .put("kind", step.kind().name().toLowerCase(Locale.ROOT))
+                        .put("message", step.message()))
+                .toList();
+        return PageReply.json(status, new Json().put("steps", done).put("error", error));
+    }
+}

@@ -1,0 +1,185 @@
+package io.reactivelock.operate.page;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * A small server for a {@link LockPage}, on the JDK's module {@code jdk.httpserver}. It has no TLS and no login: every
+ * client that reaches its port can read the lock names. Keep it on the loopback address, and reach it through a tunnel.
+ *
+ * <p>The server answers only to IP addresses, to {@code localhost}, and to the host name of its address. Another site
+ * therefore cannot read it by pointing its own name at this machine. It has at most 16 workers and 32 streams; further
+ * browsers poll. Thread-safe.
+ */
+public final class LockPageServer implements AutoCloseable {
+    static final int MAX_STREAMS = 32;
+    static final String KEY_HEADER = "X-Lock-Page-Key";
+
+    private static final Logger LOG = Loggers.getLogger(LockPageServer.class);
+    private static final Duration CLIENT_TIME = Duration.ofSeconds(20);
+    private static final int KEY_BYTES = 16;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final LockPage page;
+    private final @Nullable PageViewer operator;
+    private final PageViewer reader;
+    private final String key;
+    private final Pattern ownHosts;
+    private final Semaphore streams = new Semaphore(MAX_STREAMS);
+    private final Sinks.Empty<Void> closed = Sinks.empty();
+    private final Workers workers;
+    private final HttpServer server;
+    private final URI uri;
+
+    LockPageServer(LockPage page, InetSocketAddress address, @Nullable PageViewer operator, Duration clientTime)
+            throws IOException {
+        if (address.isUnresolved()) {
+            throw new IllegalArgumentException("the address must be resolved, but was " + address);
+        }
+        this.page = Objects.requireNonNull(page, "page");
+        this.operator = operator;
+        reader = PageViewer.readOnly()
+                .hint(
+                        operator == null
+                                ? "Start the server with revoking allowed, as rlock serve --allow-revoke does."
+                                : "Open the whole address that the server printed, with the key after the #.");
+        byte[] random = new byte[KEY_BYTES];
+        RANDOM.nextBytes(random);
+        key = HexFormat.of().formatHex(random);
+        ownHosts = Pattern.compile(
+                "(localhost|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]|" + Pattern.quote(address.getHostString())
+                        + ")(:\\d{1,5})?",
+                Pattern.CASE_INSENSITIVE);
+        workers = new Workers(clientTime);
+        server = HttpServer.create(address, 0);
+        uri = URI.create("http://" + host(address.getAddress()) + ":"
+                + server.getAddress().getPort() + "/" + (operator == null ? "" : "#key=" + key));
+        server.setExecutor(workers);
+        server.createContext("/", this::handle);
+        server.start();
+    }
+
+    /**
+     * Starts a read-only server on a free port of the loopback address.
+     *
+     * @param page the page
+     * @return the running server
+     * @throws IOException if no port is free
+     */
+    public static LockPageServer start(LockPage page) throws IOException {
+        return start(page, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    }
+
+    /**
+     * Starts a read-only server.
+     *
+     * @param page the page
+     * @param address the address to listen on; port 0 takes a free port
+     * @return the running server
+     * @throws IOException if the address cannot be bound
+     */
+    public static LockPageServer start(LockPage page, InetSocketAddress address) throws IOException {
+        return new LockPageServer(page, address, null, CLIENT_TIME);
+    }
+
+    /**
+     * Starts a server that revokes for a browser with its random key. The key is part of the {@link #uri() address}.
+     * Without the key, the page is read-only.
+     *
+     * @param page the page
+     * @param address the address to listen on; port 0 takes a free port
+     * @param operator the name under which revocations are logged; see {@link PageViewer#revokingAs}
+     * @return the running server
+     * @throws IOException if the address cannot be bound
+     */
+    public static LockPageServer startRevoking(LockPage page, InetSocketAddress address, String operator)
+            throws IOException {
+        return new LockPageServer(page, address, PageViewer.readOnly().revokingAs(operator), CLIENT_TIME);
+    }
+
+    /** {@return the address to open in a browser} If the server can revoke, its fragment has the secret key. */
+    public URI uri() {
+        return uri;
+    }
+
+    /**
+     * Closes the port and all connections, and ends the server's threads. A running revocation goes on. The call blocks
+     * for a moment, and is idempotent.
+     */
+    @Override
+    public void close() {
+        closed.tryEmitEmpty();
+        server.stop(0);
+        workers.close();
+    }
+
+    private void handle(HttpExchange http) throws IOException {
+        Exchange exchange = new Exchange(http, workers);
+        reply(http)
+                .flatMap(reply -> reply.isStream() ? stream(exchange, reply) : exchange.send(reply))
+                .takeUntilOther(closed.asMono())
+                .subscribe(null, failure -> {
+                    LOG.debug("a reply of the page was not delivered", failure);
+                    http.close();
+                });
+    }
+
+    private Mono<Void> stream(Exchange exchange, PageReply reply) {
+        if (!streams.tryAcquire()) {
+            return exchange.send(PageReply.error(503, "the server has at most " + MAX_STREAMS + " streams; poll"));
+        }
+        return exchange.send(reply).doFinally(signal -> streams.release());
+    }
+
+    private Mono<PageReply> reply(HttpExchange http) throws IOException {
+        byte[] body = http.getRequestBody().readNBytes(PageRequest.MAX_BODY_BYTES + 1);
+        if (body.length > PageRequest.MAX_BODY_BYTES) {
+            return Mono.just(
+                    PageReply.error(413, "the body must have at most " + PageRequest.MAX_BODY_BYTES + " bytes"));
+        }
+        if (!ownHosts.matcher(header(http, "Host")).matches()) {
+            return Mono.just(PageReply.error(403, "the Host must be an IP address, localhost or the server's name"));
+        }
+        if (!"/".equals(http.getRequestURI().getRawPath())) {
+            return Mono.just(PageReply.error(404, "the page is at /"));
+        }
+        PageRequest request = new PageRequest(
+                http.getRequestMethod(),
+                http.getRequestURI().getRawQuery(),
+                http.getRequestHeaders()::getFirst,
+                new String(body, StandardCharsets.UTF_8));
+        return page.respond(request, operator != null && hasKey(http) ? operator : reader);
+    }
+
+    /** Compares in constant time, so that the time of a reply tells nothing about the key. */
+    private boolean hasKey(HttpExchange http) {
+        return MessageDigest.isEqual(
+                key.getBytes(StandardCharsets.UTF_8), header(http, KEY_HEADER).getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String header(HttpExchange http, String name) {
+        return Objects.requireNonNullElse(http.getRequestHeaders().getFirst(name), "");
+    }
+
+    private static String host(InetAddress address) {
+        String host = (address.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : address).getHostAddress();
+        return host.contains(":") ? "[" + host + "]" : host;
+    }
+}

@@ -1,0 +1,101 @@
+package io.reactivelock.operate.page;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.spi.ListedLock;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The reads of a single viewer. They keep no state between requests, so any instance can answer the next one. */
+record Lookups(Source source, Clients clients, PageViewer viewer) {
+    static final int MAX_ROWS = 50;
+
+    /** A viewer waits for a search, so it rests less than a pass does. */
+    private static final int REST = 1;
+
+    private static final Duration SEARCH_TIME = Duration.ofMillis(500);
+
+    /** A cursor can contain a masked name, so such a viewer gets none, and has only one request. */
+    private static final Duration SEARCH_TIME_WITHOUT_CURSOR = Duration.ofSeconds(10);
+
+    private static final Duration FENCE_TIME = Duration.ofSeconds(5);
+
+    /** Returns one lock with its queue and its fence. The member {@code lock} is missing if the lock is free. */
+    Mono<Json> detail(String name) {
+        Mono<Row> row = source.inspect(name).flatMap(seen -> Row.detailed(seen, clients));
+        return Mono.zip(
+                row.singleOptional(),
+                fence(name),
+                (found, fence) -> new Json()
+                        .put("lock", found.map(lock -> lock.json(viewer)).orElse(null))
+                        .put("fence", fence));
+    }
+
+    /** A guard that fails must not hide the holder. */
+    private Mono<Json> fence(String name) {
+        if (!source.operations().hasGuard()) {
+            return Mono.just(new Json().put("state", "unguarded"));
+        }
+        Mono<FencingToken> silence = Mono.error(() ->
+                new TimeoutException("the guard's storage did not reply within " + FENCE_TIME.toSeconds() + " s"));
+        return source.operations()
+                .fence(name)
+                .timeout(FENCE_TIME, silence, source.operations().scheduler())
+                .map(token -> new Json()
+                        .put("state", "found")
+                        .put("token", Long.toString(token.value()))
+                        .put("holder", token.holder().toString()))
+                .defaultIfEmpty(new Json().put("state", "none"))
+                .onErrorResume(failure ->
+                        Mono.just(new Json().put("state", "unknown").put("message", viewer.explain(failure))));
+    }
+
+    /** Returns the rows of the names that are held or awaited. */
+    Mono<Json> rows(List<String> names) {
+        if (names.size() > MAX_ROWS) {
+            throw new IllegalArgumentException(
+                    "a request must have at most " + MAX_ROWS + " names, but had " + names.size());
+        }
+        return json(Flux.fromIterable(names)
+                .filter(name -> !viewer.hides(name))
+                .flatMapSequential(source::inspect, Survey.CONCURRENT_READS));
+    }
+
+    /** Searches for a short time. The browser continues at the returned cursor, or cancels by asking no more. */
+    Mono<Json> find(String prefix, @Nullable String cursor) {
+        if (viewer.hidesSome() && cursor != null) {
+            throw new IllegalArgumentException("a viewer with masked names must send no cursor");
+        }
+        long deadline = source.now() + (viewer.hidesSome() ? SEARCH_TIME_WITHOUT_CURSOR : SEARCH_TIME).toMillis();
+        Map<String, Sighting> found = new LinkedHashMap<>();
+        return source.steps(prefix, cursor, REST)
+                .doOnNext(step -> step.locks().forEach(lock -> keep(lock, found)))
+                .takeUntil(step -> found.size() > MAX_ROWS || source.now() >= deadline)
+                .last()
+                .flatMap(step -> {
+                    boolean full = found.size() > MAX_ROWS;
+                    return json(Flux.fromIterable(found.values()).take(MAX_ROWS))
+                            .map(json -> json.put("complete", !full && step.next() == null)
+                                    .put("cursor", full || viewer.hidesSome() ? null : step.next()));
+                });
+    }
+
+    /** Keeps one lock more than the browser gets, to tell a full result from a complete one. */
+    private void keep(ListedLock lock, Map<String, Sighting> found) {
+        if (found.size() <= MAX_ROWS && !viewer.hides(lock.name())) {
+            found.put(lock.name(), new Sighting(source, lock, source.now()));
+        }
+    }
+
+    private Mono<Json> json(Flux<Sighting> locks) {
+        return locks.concatMap(seen -> Row.brief(seen, clients))
+                .map(row -> row.json(viewer))
+                .collectList()
+                .map(rows -> new Json().put("rows", rows));
+    }
+}

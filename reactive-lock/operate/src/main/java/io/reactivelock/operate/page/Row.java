@@ -1,0 +1,86 @@
+package io.reactivelock.operate.page;
+
+import io.reactivelock.Holder;
+import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedWaiter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** A lock as the browser gets it: a bounded number of its holds and waiters, and their clients in words. */
+record Row(Sighting seen, List<ListedHold> holds, List<ListedWaiter> waiters, Map<Long, Optional<ClientInfo>> clients) {
+    private static final int DETAILED_HOLDS = 50;
+
+    /** Returns the row of a table, with the oldest hold and the first waiter. */
+    static Mono<Row> brief(Sighting seen, Clients clients) {
+        return describe(seen, 1, 1, clients);
+    }
+
+    static Mono<Row> detailed(Sighting seen, Clients clients) {
+        return describe(seen, DETAILED_HOLDS, ListedLock.SHOWN_WAITERS, clients);
+    }
+
+    private static Mono<Row> describe(Sighting seen, int maxHolds, int maxWaiters, Clients clients) {
+        List<ListedHold> holds = seen.oldestHolds(maxHolds);
+        List<ListedWaiter> waiters =
+                seen.lock().firstWaiters().stream().limit(maxWaiters).toList();
+        Stream<Holder> holders = Stream.concat(
+                holds.stream().filter(hold -> !hold.isRevoked()).map(ListedHold::holder),
+                waiters.stream().map(ListedWaiter::holder));
+        return Flux.fromIterable(holders.toList())
+                .concatMap(holder -> clients.describe(holder).map(info -> Map.entry(holder.client(), info)))
+                .collectMap(Map.Entry::getKey, Map.Entry::getValue)
+                .map(found -> new Row(seen, holds, waiters, found));
+    }
+
+    /** All times are milliseconds at the moment of the reading, which was {@code age} ago. */
+    Json json(PageViewer viewer) {
+        ListedLock lock = seen.lock();
+        return new Json()
+                .put("kind", seen.source().kind())
+                .put("name", viewer.shown(lock.name()))
+                .put("masked", viewer.hides(lock.name()))
+                .put("age", seen.source().now() - seen.at())
+                .put("limit", (long) lock.limit())
+                .put(
+                        "taken",
+                        lock.holds().stream().mapToLong(ListedHold::permits).sum())
+                .put("holders", (long) lock.holds().size())
+                .put("holds", holds.stream().map(this::json).toList())
+                .put("waiting", lock.waiting())
+                .put("waiters", waiters.stream().map(this::json).toList());
+    }
+
+    private Json json(ListedHold hold) {
+        return json(hold.holder())
+                .put("token", Long.toString(hold.token()))
+                .put("permits", (long) hold.permits())
+                .put("revoked", hold.isRevoked())
+                .put("remaining", hold.remaining().toMillis())
+                .put("heldFor", millis(hold.heldFor()));
+    }
+
+    private Json json(ListedWaiter waiter) {
+        return json(waiter.holder()).put("waitedFor", millis(waiter.waitedFor()));
+    }
+
+    private Json json(Holder holder) {
+        Json json = new Json().put("holder", holder.toString());
+        clients.getOrDefault(holder.client(), Optional.empty())
+                .ifPresent(info -> json.put("application", info.application())
+                        .put("host", info.host())
+                        .put("pid", Long.toString(info.pid())));
+        return json;
+    }
+
+    private static @Nullable Long millis(@Nullable Duration time) {
+        return time == null ? null : time.toMillis();
+    }
+}

@@ -1,0 +1,74 @@
+package io.reactivelock.operate.page;
+
+import io.reactivelock.operate.LockOperations;
+import io.reactivelock.spi.ListedPage;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * The locks of a store, or its permits. The two have separate names.
+ *
+ * @param kind {@code lock} or {@code permits}, as the browser names it
+ */
+record Source(String kind, LockOperations operations) {
+    static final String LOCK = "lock";
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+
+    /** Returns the locks, and then the permits if the store has them. */
+    static List<Source> allOf(LockOperations operations) {
+        Source locks = new Source(LOCK, operations);
+        return operations
+                .permits()
+                .map(permits -> List.of(locks, new Source("permits", permits)))
+                .orElse(List.of(locks));
+    }
+
+    boolean isLock() {
+        return kind.equals(LOCK);
+    }
+
+    /** Returns the time in milliseconds. Only differences have a meaning. */
+    long now() {
+        return TimeUnit.NANOSECONDS.toMillis(operations.scheduler().now(TimeUnit.NANOSECONDS));
+    }
+
+    Mono<Long> delay(Duration time) {
+        return Mono.delay(time, operations.scheduler());
+    }
+
+    Mono<Sighting> inspect(String name) {
+        return operations.inspect(name).map(lock -> new Sighting(this, lock, now()));
+    }
+
+    /**
+     * Returns the steps of a pass. A pause follows each step, so that a busy store gets fewer requests.
+     *
+     * @param rest the length of the pause, as a multiple of the step's round trip
+     */
+    Flux<ListedPage> steps(String prefix, @Nullable String cursor, int rest) {
+        return step(prefix, cursor)
+                .expand(last -> last.page().next() == null
+                        ? Mono.empty()
+                        : delay(last.pause(rest)).then(step(prefix, last.page().next())))
+                .map(Step::page);
+    }
+
+    private Mono<Step> step(String prefix, @Nullable String cursor) {
+        return Mono.defer(() -> {
+            long start = operations.scheduler().now(TimeUnit.NANOSECONDS);
+            return operations
+                    .listStep(prefix, cursor)
+                    .map(page -> new Step(page, operations.scheduler().now(TimeUnit.NANOSECONDS) - start));
+        });
+    }
+
+    private record Step(ListedPage page, long nanos) {
+        Duration pause(int rest) {
+            return Duration.ofNanos(Math.max(1_000_000, Math.min(nanos * rest, LONGEST_PAUSE.toNanos())));
+        }
+    }
+}

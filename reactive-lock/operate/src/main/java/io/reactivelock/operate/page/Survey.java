@@ -1,0 +1,169 @@
+package io.reactivelock.operate.page;
+
+import io.reactivelock.operate.LockEvent;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * The overview that all viewers share. Three loops keep it, and each has one run at a time:
+ *
+ * <ul>
+ * <li>The pass counts all locks in paced steps, and finds the candidates for the table. It can take minutes.
+ * <li>The refresh reads the candidates by name, so that the table stays live during a long pass.
+ * <li>The third loop reads the recent events.
+ * </ul>
+ *
+ * A failed run leaves the earlier result in place, and adds a problem until a run succeeds. Thread-safe.
+ */
+final class Survey {
+    /** A pass waits for the store during a tenth of its time. */
+    private static final int REST = 9;
+
+    private static final Duration BETWEEN_PASSES = Duration.ofSeconds(2);
+    private static final Duration BETWEEN_REFRESHES = Duration.ofSeconds(1);
+    private static final Duration BEFORE_FIRST_ROWS = Duration.ofMillis(50);
+    private static final Duration BETWEEN_EVENTS = Duration.ofSeconds(3);
+
+    /** Keeps the page from taking every connection of a pool. */
+    static final int CONCURRENT_READS = 2;
+
+    private final List<Source> sources;
+    private final Source locks;
+    private final Clients clients;
+    private final Map<String, Throwable> problems = new ConcurrentSkipListMap<>();
+    private volatile Tally running;
+    private volatile @Nullable Tally complete;
+    private volatile @Nullable List<Row> rows;
+    private volatile @Nullable List<LockEvent> events;
+
+    Survey(List<Source> sources, Clients clients) {
+        this.sources = sources;
+        this.clients = clients;
+        locks = sources.get(0);
+        running = new Tally(locks.now());
+    }
+
+    /** Returns the loops, which run until they are cancelled. */
+    Mono<Void> run() {
+        Mono<Void> eventLoop = loop("events", this::readEvents, () -> BETWEEN_EVENTS);
+        if (!locks.operations().canList()) {
+            return eventLoop;
+        }
+        return Mono.when(
+                loop("list", this::pass, () -> BETWEEN_PASSES),
+                loop("rows", this::refresh, () -> rows == null ? BEFORE_FIRST_ROWS : BETWEEN_REFRESHES),
+                eventLoop);
+    }
+
+    private Mono<Void> loop(String part, Supplier<Mono<?>> run, Supplier<Duration> pause) {
+        return reported(part, Mono.defer(run))
+                .then(Mono.defer(() -> locks.delay(pause.get())))
+                .repeat()
+                .then();
+    }
+
+    private Mono<Void> reported(String part, Mono<?> run) {
+        return run.then(Mono.<Void>fromRunnable(() -> problems.remove(part)))
+                .doOnError(failure -> problems.put(part, failure))
+                .onErrorComplete();
+    }
+
+    /** A store can lack the table or the rights for permits, which must not hide its locks. */
+    private Mono<Void> pass() {
+        Tally tally = new Tally(locks.now());
+        running = tally;
+        Flux<Void> permits = Flux.fromIterable(sources)
+                .filter(source -> !source.isLock() && source.operations().canList())
+                .concatMap(source -> reported("permits", count(source, tally, "permits")));
+        return count(locks, tally, "list").thenMany(permits).then(Mono.fromRunnable(() -> {
+            tally.end(locks.now());
+            complete = tally;
+        }));
+    }
+
+    private Mono<Void> count(Source source, Tally tally, String part) {
+        return source.steps("", null, REST)
+                .doOnNext(step -> {
+                    tally.add(source, step.locks());
+                    problems.remove(part);
+                })
+                .then();
+    }
+
+    private Mono<?> refresh() {
+        Tally last = complete;
+        List<Sighting> candidates = Stream.concat(
+                        running.rows().stream(), last == null ? Stream.empty() : last.rows().stream())
+                .toList();
+        if (candidates.isEmpty() && last == null) {
+            return Mono.empty(); // an empty table would claim that the store has no locks
+        }
+        return Flux.fromIterable(candidates)
+                .distinct(Sighting::key)
+                .flatMap(seen -> seen.source().inspect(seen.lock().name()), CONCURRENT_READS)
+                .collect(Ranking::new, Ranking::add)
+                .flatMapIterable(Ranking::rows)
+                .concatMap(seen -> Row.brief(seen, clients))
+                .collectList()
+                .doOnNext(fresh -> rows = fresh);
+    }
+
+    private Mono<?> readEvents() {
+        return locks.operations().events().doOnNext(fresh -> events = fresh);
+    }
+
+    /** Returns the overview. A part that was not read yet is missing, which differs from an empty part. */
+    Json json(PageViewer viewer) {
+        long now = locks.now();
+        Tally current = running;
+        Tally last = complete;
+        Tally shown = last == null ? current : last;
+        List<Row> table = rows;
+        List<LockEvent> recent = events;
+        return new Json()
+                .put("figures", shown.figures(now))
+                .put("pass", shown.equals(current) ? null : current.figures(now))
+                .put("groups", viewer.hidesSome() ? null : shown.groups(now))
+                .put(
+                        "rows",
+                        table == null
+                                ? null
+                                : table.stream().map(row -> row.json(viewer)).toList())
+                .put(
+                        "events",
+                        recent == null
+                                ? null
+                                : recent.stream()
+                                        .map(event -> json(event, viewer))
+                                        .toList())
+                .put(
+                        "problems",
+                        problems.entrySet().stream()
+                                .map(problem -> json(problem, viewer))
+                                .toList());
+    }
+
+    private Json json(LockEvent event, PageViewer viewer) {
+        long wallClock = locks.operations().scheduler().now(TimeUnit.MILLISECONDS);
+        return new Json()
+                .put("revoked", event.kind() == LockEvent.Kind.REVOKED)
+                .put("ago", wallClock - event.at().toEpochMilli())
+                .put("name", viewer.shown(event.name()))
+                .put("masked", viewer.hides(event.name()))
+                .put("token", Long.toString(event.token()))
+                .put("actor", event.actor())
+                .put("detail", viewer.hidesSome() ? null : event.detail());
+    }
+
+    private static Json json(Map.Entry<String, Throwable> problem, PageViewer viewer) {
+        return new Json().put("part", problem.getKey()).put("message", viewer.explain(problem.getValue()));
+    }
+}

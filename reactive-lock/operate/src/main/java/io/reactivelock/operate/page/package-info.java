@@ -1,0 +1,15 @@
+/**
+ * A web page that shows the locks of a store, and can free one.
+ *
+ * <pre>{@code
+ * LockPage page = LockPage.create(LockOperations.create(backend).guard(guard), "Redis at locks-1");
+ * LockPageServer server = LockPageServer.start(page);
+ * System.out.println(server.uri());
+ * }</pre>
+ *
+ * <p>{@link io.reactivelock.operate.page.LockPage} depends on no HTTP library, so any server can host it.
+ */
+@NullMarked
+package io.reactivelock.operate.page;
+
+import org.jspecify.annotations.NullMarked;
