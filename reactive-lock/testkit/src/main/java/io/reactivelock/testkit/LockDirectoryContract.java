@@ -124,6 +124,11 @@ public interface LockDirectoryContract extends LockBackendContract {
         assertThat(time().await(backend().release(name, holder))).isTrue();
         assertThat(revoke(name, earlier)).isFalse();
 
+        // Azure takes an acquire by the last holder for a repeat, and answers with the same token.
+        Holder between = newHolder();
+        take(command(name, between));
+        assertThat(time().await(backend().release(name, between))).isTrue();
+
         // The same holder with a higher token, which the operator has not fenced off.
         assertThat(take(command(name, holder)).token()).isGreaterThan(earlier.token());
         assertThat(revoke(name, earlier)).isFalse();
