@@ -95,6 +95,12 @@ public record LockRecord(
         return new LockRecord(version + 1, null, token, lastToken, leaseMillis, holder);
     }
 
+    /** Returns the record of a revoked grant. An earlier release by its holder must not confirm the next one (C2). */
+    LockRecord revoked(Holder standIn) {
+        Holder released = releasedBy != null && isHeldBy(releasedBy) ? null : releasedBy;
+        return new LockRecord(version + 1, standIn, token, lastToken, leaseMillis, released);
+    }
+
     /** Returns the record of a lock that became free without a release. */
     LockRecord freed() {
         return new LockRecord(version + 1, null, token, lastToken, leaseMillis, releasedBy);

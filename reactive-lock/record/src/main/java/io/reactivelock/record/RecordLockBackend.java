@@ -8,11 +8,13 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
@@ -40,6 +42,7 @@ public final class RecordLockBackend implements LockBackend {
 
     private final RecordStore store;
     private final Consistency consistency;
+    private final LockDirectory directory;
     private final WatchedRecords watched = new WatchedRecords(this::free);
 
     /**
@@ -59,6 +62,7 @@ public final class RecordLockBackend implements LockBackend {
     public RecordLockBackend(RecordStore store, Consistency consistency) {
         this.store = Objects.requireNonNull(store, "store");
         this.consistency = Objects.requireNonNull(consistency, "consistency");
+        this.directory = new RecordDirectory(store);
     }
 
     @Override
@@ -162,6 +166,16 @@ public final class RecordLockBackend implements LockBackend {
 
     private static long millis(Duration leaseTime) {
         return LEASE_TIMES.roundUp(leaseTime).toMillis();
+    }
+
+    /**
+     * {@return the holders of all clients} The directory can list if the {@link RecordStore#listing() store} can. A
+     * record has no expiry: its remaining time is the whole lease time, and a dead holder appears until a client frees
+     * its lock.
+     */
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(directory);
     }
 
     @Override

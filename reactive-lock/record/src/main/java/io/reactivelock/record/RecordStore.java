@@ -1,6 +1,7 @@
 package io.reactivelock.record;
 
 import io.reactivelock.LockBackendException;
+import java.util.Optional;
 import reactor.core.publisher.Mono;
 
 /**
@@ -38,4 +39,9 @@ public interface RecordStore {
      *     driver sent the request twice and the first one succeeded
      */
     Mono<Boolean> replace(String name, LockRecord expected, LockRecord record);
+
+    /** {@return a pass over all records, or empty if the store can only look up names} The result never changes. */
+    default Optional<RecordListing> listing() {
+        return Optional.empty();
+    }
 }

@@ -5,6 +5,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ContractTime;
 import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockCancellationContract;
+import io.reactivelock.testkit.LockListingContract;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
@@ -23,7 +24,7 @@ class RecordContractTest {
     }
 
     @Nested
-    class OnVirtualTime implements LockBackendContract {
+    class OnVirtualTime implements LockListingContract {
         private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
         private final RecordStore store = new InMemoryRecordStore();
         private final LockBackend backend = another();

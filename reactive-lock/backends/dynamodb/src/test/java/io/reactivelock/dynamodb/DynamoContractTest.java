@@ -2,6 +2,7 @@ package io.reactivelock.dynamodb;
 
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ForeignEntryContract;
+import io.reactivelock.testkit.LockDirectoryContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.util.List;
@@ -15,7 +16,7 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 
 @Execution(ExecutionMode.CONCURRENT)
-class DynamoContractTest implements ForeignEntryContract {
+class DynamoContractTest implements ForeignEntryContract, LockDirectoryContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);
 

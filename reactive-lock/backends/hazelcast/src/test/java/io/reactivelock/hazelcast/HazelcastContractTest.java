@@ -4,6 +4,7 @@ import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.cp.IAtomicReference;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ForeignEntryContract;
+import io.reactivelock.testkit.LockDirectoryContract;
 import io.reactivelock.testservers.HazelcastCluster;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Of a client, and of members where they run here. */
 @Execution(ExecutionMode.CONCURRENT)
-class HazelcastContractTest implements ForeignEntryContract {
+class HazelcastContractTest implements ForeignEntryContract, LockDirectoryContract {
     private static HazelcastInstance client;
     private static HazelcastLockBackend backend;
 
