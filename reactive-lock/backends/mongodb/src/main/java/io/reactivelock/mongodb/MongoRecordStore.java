@@ -9,8 +9,10 @@ import com.mongodb.client.result.UpdateResult;
 import com.mongodb.reactivestreams.client.MongoCollection;
 import io.reactivelock.Holder;
 import io.reactivelock.record.LockRecord;
+import io.reactivelock.record.RecordListing;
 import io.reactivelock.record.RecordStore;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.bson.Document;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +46,12 @@ final class MongoRecordStore implements RecordStore {
                         .maxTime(SERVER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .first())
                 .onErrorMap(e -> MongoErrors.of(name, e))
-                .map(document -> LockRecord.decode(name, () -> record(document)));
+                .map(document -> decode(name, document));
+    }
+
+    @Override
+    public Optional<RecordListing> listing() {
+        return Optional.of(new MongoRecordListing(records));
     }
 
     @Override
@@ -77,6 +84,10 @@ final class MongoRecordStore implements RecordStore {
                 .append("lastToken", record.lastToken())
                 .append("leaseMillis", record.leaseMillis())
                 .append("releasedBy", text(record.releasedBy()));
+    }
+
+    static LockRecord decode(String name, Document document) {
+        return LockRecord.decode(name, () -> record(document));
     }
 
     private static LockRecord record(Document document) {

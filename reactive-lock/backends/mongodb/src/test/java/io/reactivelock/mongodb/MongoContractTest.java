@@ -7,6 +7,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LockBackendContract;
+import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import java.time.Instant;
 import java.util.Date;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
-class MongoContractTest implements ForeignEntryContract, LockNotesContract {
+class MongoContractTest implements ForeignEntryContract, LockNotesContract, LockListingContract {
     private static MongoFixture fixture;
 
     @BeforeAll
@@ -41,6 +42,11 @@ class MongoContractTest implements ForeignEntryContract, LockNotesContract {
     @Override
     public LockBackend another() {
         return fixture.otherBackend();
+    }
+
+    @Override
+    public int locksForSeveralSteps() {
+        return MongoRecordListing.RECORDS_PER_STEP + 1;
     }
 
     /** A document of somebody else's, one with a text for a number, and one with a holder that is none. */

@@ -11,18 +11,23 @@ import com.mongodb.event.CommandListener;
 import com.mongodb.event.CommandStartedEvent;
 import com.mongodb.reactivestreams.client.MongoClient;
 import com.mongodb.reactivestreams.client.MongoClients;
+import io.reactivelock.record.RecordListing;
 import io.reactivelock.record.RecordStore;
 import io.reactivelock.record.RecordStoreContract;
 import io.reactivelock.testservers.MongoServer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.BsonString;
+import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
 
 /** On a client that is content with one member. */
 class MongoRecordStoreTest implements RecordStoreContract {
@@ -71,6 +76,44 @@ class MongoRecordStoreTest implements RecordStoreContract {
                 untilAnswered(backend.tryAcquire(MongoFixture.command(MongoFixture.name(), MongoFixture.holder()))));
         backend.close().block(MongoFixture.PATIENCE);
         assertThat(commands.get("insert")).containsKey("maxTimeMS");
+    }
+
+    @Test
+    @DisplayName("O2: a step reads a limited range of ids, also among free records, notes and foreign documents")
+    void listsALimitedRange() {
+        String prefix = MongoFixture.name() + ":";
+        List<Document> documents = new ArrayList<>();
+        for (int i = 0; i < MongoRecordListing.RECORDS_PER_STEP - 1; i++) {
+            documents.add(freeRecord(prefix + i));
+        }
+        documents.add(new Document("_id", prefix + "foreign"));
+        documents.add(freeRecord(prefix + "last"));
+        documents.add(new Document("_id", new Document("note", prefix)));
+        MongoFixture.get(Mono.from(
+                client.getDatabase("reactive_lock").getCollection("records").insertMany(documents)));
+        RecordListing listing = store.listing().orElseThrow();
+
+        RecordListing.Page first = MongoFixture.get(untilAnswered(listing.list(prefix, null)));
+        assertThat(first.records()).hasSize(MongoRecordListing.RECORDS_PER_STEP - 1);
+        assertThat(sent("find", "filter")).containsOnlyKeys("_id");
+        assertThat(sent("find", "readConcern")).containsEntry("level", MAJORITY);
+        assertThat(commands).doesNotContainKey("getMore");
+
+        RecordListing.Page second = MongoFixture.get(untilAnswered(listing.list(prefix, first.next())));
+        assertThat(second.records()).containsOnlyKeys(prefix + "last");
+        assertThat(second.next()).isNull();
+        // The greatest character: only the ids of notes follow in the index.
+        assertThat(MongoFixture.get(untilAnswered(listing.list(Character.toString(Character.MAX_CODE_POINT), null)))
+                        .records())
+                .isEmpty();
+    }
+
+    private static Document freeRecord(String name) {
+        return new Document("_id", name)
+                .append("version", 2L)
+                .append("token", 1L)
+                .append("lastToken", 1L)
+                .append("leaseMillis", 1L);
     }
 
     private BsonDocument sent(String command, String part) {
