@@ -19,6 +19,10 @@ final class BlobErrors {
         return status(failure) == NOT_FOUND || has(failure, BlobErrorCode.CONTAINER_BEING_DELETED);
     }
 
+    static boolean isBlobMissing(Throwable failure) {
+        return has(failure, BlobErrorCode.BLOB_NOT_FOUND);
+    }
+
     static boolean isHeldByAnother(Throwable failure) {
         return has(
                 failure,

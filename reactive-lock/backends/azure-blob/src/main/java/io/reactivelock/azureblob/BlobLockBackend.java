@@ -7,12 +7,14 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -39,15 +41,19 @@ public final class BlobLockBackend implements LockBackend {
             new LeaseTimes(Duration.ofSeconds(15), Duration.ofSeconds(60), Duration.ofSeconds(1));
 
     /** The SDK's HTTP client closes a connection that is silent for this long. Its own default is a minute. (G10) */
-    private static final Context REPLY_TIMEOUT = Context.of("azure-response-timeout", Duration.ofSeconds(5));
+    static final Context REPLY_TIMEOUT = Context.of("azure-response-timeout", Duration.ofSeconds(5));
+
+    private static final int BLOBS_PER_STEP = 1_000;
 
     private final BlobContainerAsyncClient container;
+    private final LockDirectory directory;
 
     /** The duration of each held blob lease, in seconds. */
     private final Map<Holder, Integer> times = new ConcurrentHashMap<>();
 
-    private BlobLockBackend(BlobContainerAsyncClient container) {
+    BlobLockBackend(BlobContainerAsyncClient container, int blobsPerStep) {
         this.container = Objects.requireNonNull(container, "container");
+        this.directory = new BlobDirectory(container, blobsPerStep);
     }
 
     /**
@@ -57,7 +63,7 @@ public final class BlobLockBackend implements LockBackend {
      * @return the backend
      */
     public static BlobLockBackend create(BlobContainerAsyncClient container) {
-        return new BlobLockBackend(container);
+        return new BlobLockBackend(container, BLOBS_PER_STEP);
     }
 
     static int seconds(Duration leaseTime) {
@@ -107,6 +113,15 @@ public final class BlobLockBackend implements LockBackend {
                 .doOnNext(freed -> times.remove(holder))
                 .contextWrite(REPLY_TIMEOUT)
                 .onErrorMap(e -> BlobErrors.of(name, e));
+    }
+
+    /**
+     * {@return the holders of all clients} Azure does not reveal the end of a lease, so the remaining time is always 60
+     * seconds.
+     */
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(directory);
     }
 
     /**

@@ -1,7 +1,8 @@
 package io.reactivelock.azureblob;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import com.azure.core.http.HttpHeaderName;
+import com.azure.core.http.RequestConditions;
+import com.azure.core.http.rest.Response;
 import com.azure.core.util.BinaryData;
 import com.azure.storage.blob.BlobAsyncClient;
 import com.azure.storage.blob.BlobContainerAsyncClient;
@@ -18,8 +19,8 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
-import java.util.Base64;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import reactor.core.publisher.Mono;
 
@@ -28,24 +29,26 @@ import reactor.core.publisher.Mono;
  * token and its holder. Writing them requires the lease, so they are never older than the last grant (D2).
  */
 final class LeasedBlob {
-    private static final String TOKEN = "token";
-    private static final String HOLDER = "holder";
+    static final String TOKEN = "token";
+    static final String HOLDER = "holder";
 
     private final String name;
     private final String holder;
     private final BlobAsyncClient blob;
     private final BlobLeaseAsyncClient lease;
 
-    /** Encodes the lock name as base64url, because other characters are ambiguous in a URL. */
     LeasedBlob(BlobContainerAsyncClient container, String name, Holder holder) {
         this.name = name;
         this.holder = holder.toString();
-        blob = container.getBlobAsyncClient(
-                Base64.getUrlEncoder().withoutPadding().encodeToString(name.getBytes(UTF_8)));
+        blob = container.getBlobAsyncClient(BlobNames.of(name));
         lease = new BlobLeaseClientBuilder()
                 .blobAsyncClient(blob)
-                .leaseId(new UUID(holder.high(), holder.low()).toString())
+                .leaseId(leaseId(holder))
                 .buildAsyncClient();
+    }
+
+    private static String leaseId(Holder holder) {
+        return new UUID(holder.high(), holder.low()).toString();
     }
 
     /** Takes the lease. A retry by the same holder gets the same lease and the same token. */
@@ -93,13 +96,37 @@ final class LeasedBlob {
                         .then(Mono.error(new LockBackendException(
                                 name, Kind.PERMANENT, "the fencing tokens of this lock are used up", null)));
             }
-            return blob.setMetadataWithResponse(
-                            Map.of(TOKEN, String.valueOf(above + 1), HOLDER, holder),
-                            new BlobRequestConditions()
-                                    .setLeaseId(lease.getLeaseId())
-                                    .setIfMatch(found.getETag()))
-                    .thenReturn(granted(command, above + 1));
+            return writeToken(above + 1, found.getETag()).thenReturn(granted(command, above + 1));
         });
+    }
+
+    /**
+     * Stores the token and this holder, if the holder has the lease and the blob is unchanged. Returns the new ETag.
+     */
+    Mono<String> writeToken(long token, String eTag) {
+        return blob.setMetadataWithResponse(
+                        Map.of(TOKEN, String.valueOf(token), HOLDER, holder),
+                        new BlobRequestConditions()
+                                .setLeaseId(lease.getLeaseId())
+                                .setIfMatch(eTag))
+                .map(LeasedBlob::eTag);
+    }
+
+    /** Gives the running lease to another holder. Azure also confirms the call if that holder has the lease already. */
+    Mono<Void> passTo(Holder next, String eTag) {
+        return lease.changeLeaseWithResponse(leaseId(next), unchanged(eTag)).then();
+    }
+
+    Mono<Void> releaseUnchanged(String eTag) {
+        return lease.releaseLeaseWithResponse(unchanged(eTag)).then();
+    }
+
+    private static RequestConditions unchanged(String eTag) {
+        return new RequestConditions().setIfMatch(eTag);
+    }
+
+    private static String eTag(Response<?> reply) {
+        return Objects.requireNonNull(reply.getHeaders().getValue(HttpHeaderName.ETAG), "ETag");
     }
 
     private static AttemptResult granted(AcquireCommand command, long token) {
@@ -112,12 +139,15 @@ final class LeasedBlob {
 
     /**
      * Renews the lease. Azure renews for the original duration, so a different duration requires acquiring the lease
-     * again. The renewal comes first and proves that this holder still has the lease.
+     * again. The renewal comes first and proves that this holder still has the lease. The ETag keeps the second
+     * request from taking a lock that an operator has revoked and freed in between (O3).
      */
     Mono<Boolean> renew(int seconds, boolean sameTime) {
-        return lease.renewLease()
-                .then(Mono.defer(() -> sameTime ? Mono.empty() : lease.acquireLease(seconds)))
+        return lease.renewLeaseWithResponse((RequestConditions) null)
+                .flatMap(renewed ->
+                        sameTime ? Mono.empty() : lease.acquireLeaseWithResponse(seconds, unchanged(eTag(renewed))))
                 .thenReturn(true)
+                .onErrorReturn(BlobErrors::isChanged, false)
                 .onErrorResume(e -> BlobErrors.isNotHeld(e) || BlobErrors.isMissing(e), e -> Mono.just(false));
     }
 

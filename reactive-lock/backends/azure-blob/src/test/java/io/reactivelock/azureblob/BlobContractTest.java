@@ -12,6 +12,7 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testkit.ContractTime;
 import io.reactivelock.testkit.LockBackendContract;
+import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.time.Duration;
@@ -34,9 +35,11 @@ import reactor.core.scheduler.Schedulers;
 /** The shortest lease of all is 15 seconds, and some tests wait for the end of two. */
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
-class BlobContractTest implements LockBackendContract {
+class BlobContractTest implements LockListingContract {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);
+
+    private static final int BLOBS_PER_STEP = 10;
 
     private static BlobContainerAsyncClient container;
     private static LockBackend backend;
@@ -58,7 +61,21 @@ class BlobContractTest implements LockBackendContract {
 
     @Override
     public LockBackend another() {
-        return BlobLockBackend.create(container);
+        return new BlobLockBackend(container, BLOBS_PER_STEP);
+    }
+
+    @Override
+    public int locksForSeveralSteps() {
+        return BLOBS_PER_STEP + 1;
+    }
+
+    /** Waits for a lease of 45 seconds. */
+    @Test
+    @Override
+    @Tag("nightly")
+    @DisplayName("O3: a revoked lock becomes free without an operator, but not before its lease would have ended")
+    public void freesARevokedLockAtTheEndOfItsLease() {
+        LockListingContract.super.freesARevokedLockAtTheEndOfItsLease();
     }
 
     /** With more patience: one test waits for twice the shortest lease. */
