@@ -38,6 +38,9 @@ import reactor.core.scheduler.Scheduler;
  * silent server costs one {@link #replyTimeout(Duration) reply timeout}; later calls do not wait for it until it
  * replies again. Waiters poll.
  *
+ * <p>A quorum has no {@link #directory() directory}, even if its members have one: their votes differ in holder and
+ * token, and no single step can take a lock from its holder.
+ *
  * <p>Thread-safe. Closing the backend closes its members. See {@code docs/stores/others.md}.
  */
 public final class QuorumLockBackend implements LockBackend {

@@ -16,7 +16,9 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.DelegatingLockBackend;
+import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testkit.FaultyLockBackend;
@@ -50,6 +52,22 @@ class QuorumLockBackendTest {
         assertThat(servers.heldAt("a")).containsExactly(0, 1, 2);
         assertThat(servers.await(quorum.release("a", holder))).isTrue();
         assertThat(servers.heldAt("a")).isEmpty();
+    }
+
+    @Test
+    @DisplayName("O3: a quorum has no directory; revoking the votes at its members ends the holder's lease")
+    void hasNoDirectory() {
+        assertThat(quorum.directory()).isEmpty();
+        Holder holder = holder();
+        servers.token(quorum, "a", holder);
+
+        for (LockBackend member : servers.servers) {
+            LockDirectory directory = member.directory().orElseThrow();
+            ListedHold vote = servers.await(directory.inspect("a")).holds().get(0);
+            assertThat(servers.await(directory.revoke("a", vote))).isTrue();
+        }
+        assertThat(servers.renew(quorum, "a", holder)).isFalse();
+        assertThat(servers.await(quorum.tryAcquire(command("a", holder())))).isInstanceOf(Busy.class);
     }
 
     @Test
@@ -131,7 +149,10 @@ class QuorumLockBackendTest {
         assertThat(servers.heldAt("a")).isEmpty();
     }
 
-    /** A majority is in common with the one before by one server only, and the clocks are apart by more than the headroom. */
+    /**
+     * A majority is in common with the one before by one server only, and the clocks are apart by more than the
+     * headroom.
+     */
     @ParameterizedTest
     @ValueSource(ints = {3, 5})
     @DisplayName("D1: tokens rise, whichever majority gives them")
