@@ -5,6 +5,7 @@ import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.StaleTokenException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -34,10 +35,12 @@ final class Checkout {
      * reply does not sell twice.
      *
      * @param lastInstant runs between the last validity check and the write
+     * @param rejected receives each rejection by the guard
      * @return true if a unit was sold, false if the item is sold out
      */
-    Mono<Boolean> buy(int item, int buyer, Runnable lastInstant) {
+    Mono<Boolean> buy(int item, int buyer, Runnable lastInstant, Consumer<StaleTokenException> rejected) {
         return Mono.defer(() -> attempt(item, buyer, lastInstant))
+                .doOnError(StaleTokenException.class, rejected)
                 .onErrorResume(R2dbcDataIntegrityViolationException.class, soldBefore -> Mono.just(true))
                 .retryWhen(AGAIN);
     }

@@ -24,7 +24,7 @@ sealed interface Command {
      * @param locks URI of the lock server, or null if the locks are in the stock database
      * @param postgres R2DBC URL of the stock database
      * @param schema the demo's schema in that database
-     * @param run the prefix of this run's lock names
+     * @param run the prefix of this run's keys in Redis
      * @param lease the lease time
      */
     record Open(

@@ -28,7 +28,9 @@ import reactor.core.publisher.Flux;
                     + " processes are paused in the middle of a sale until their lease has expired. A table"
                     + " compares the results.",
             "Starts temporary servers on free ports, unless you pass --redis and --postgres.",
-            "Other demos: ./demo --web serves a shop on Spring Boot, and ./demo --leader runs a leader election."
+            "Prints the address of a web page that shows the locks while the shop runs.",
+            "Other demos: ./demo --web serves a shop on Spring Boot, ./demo --leader runs a leader election, and"
+                    + " ./demo revoke lets you free the lock of a paused process."
         },
         exitCodeListHeading = "%nExit code:%n",
         exitCodeList = {
@@ -139,7 +141,7 @@ final class Demo implements Callable<Integer> {
         throw failure;
     }
 
-    private static int refuse(PrintStream err, String sentence) {
+    static int refuse(PrintStream err, String sentence) {
         err.println("demo: " + sentence);
         return CommandLine.ExitCode.USAGE;
     }
@@ -167,6 +169,8 @@ final class Demo implements Callable<Integer> {
                 plan.buyers(),
                 plan.pauses(),
                 plan.lease().toMillis());
+        DemoPage.open(servers, plan.lease(), false, resources)
+                .ifPresent(page -> err.printf("Watch the locks at %s%n%n", page.uri()));
         DemoReport report = sell(plan, servers);
         out.println(report.table());
         out.println(report.legend());

@@ -2,7 +2,10 @@ package io.reactivelock.demo;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
+import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.operate.LockReporter;
 import io.reactivelock.spi.LockBackend;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
@@ -13,26 +16,33 @@ final class DemoLocks {
     private static final Duration MIN_WAIT_TIME = Duration.ofSeconds(30);
 
     private final LockClient client;
+    private final LockReporter reporter;
     private final Counters counters;
     private final String prefix;
     private final Duration lease;
 
-    private DemoLocks(LockClient client, Counters counters, String prefix, Duration lease) {
+    private DemoLocks(LockClient client, LockReporter reporter, Counters counters, String prefix, Duration lease) {
         this.client = client;
+        this.reporter = reporter;
         this.counters = counters;
         this.prefix = prefix;
         this.lease = lease;
     }
 
     static DemoLocks create(LockBackend backend, Counters counters, String prefix, Duration lease) {
+        LockReporter reporter = LockReporter.create(backend, ClientInfo.ofThisProcess("shop"));
         LockClientOptions options = LockClientOptions.defaults()
                 .backOff(Duration.ofMillis(5), lease.dividedBy(5))
-                .observer(counters);
-        return new DemoLocks(LockClient.create(backend, options), counters, prefix, lease);
+                .observer(LockObserver.all(counters, reporter));
+        return new DemoLocks(LockClient.create(backend, options), reporter, counters, prefix, lease);
     }
 
     LockClient client() {
         return client;
+    }
+
+    LockReporter reporter() {
+        return reporter;
     }
 
     BuyerWait waitFor(int item) {

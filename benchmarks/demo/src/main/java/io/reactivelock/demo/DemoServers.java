@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The servers of one run, with a schema and lock names that are unique to the run. The methods block; only the
+ * The servers of one run, with a schema and Redis keys that are unique to the run. The methods block; only the
  * command's main thread calls them.
  *
  * @param setting the connection settings for the workers
@@ -51,7 +51,7 @@ record DemoServers(
             throw new DemoException("--redis requires --locks=redis, but --locks was " + locks + ".");
         }
         String id = UUID.randomUUID().toString().substring(0, 8);
-        String run = "benchmarks-demo:" + id + ":";
+        String run = "benchmarks-demo:" + id;
         String schema = "reactive_lock_demo_" + id;
 
         // Connect to the user's servers first, so that a wrong address fails fast.

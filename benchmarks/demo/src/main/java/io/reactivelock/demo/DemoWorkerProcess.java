@@ -97,6 +97,11 @@ final class DemoWorkerProcess implements AutoCloseable {
      * @param command creates the command for a given id
      */
     Flux<Event> tell(LongFunction<Command> command) {
+        return tell(command, PATIENCE);
+    }
+
+    /** Sends a command whose events may be as far apart as {@code patience}. */
+    Flux<Event> tell(LongFunction<Command> command, Duration patience) {
         return Flux.defer(() -> {
             long id = ids.incrementAndGet();
             Sinks.Many<Event> answer = Sinks.many().unicast().onBackpressureBuffer();
@@ -108,9 +113,9 @@ final class DemoWorkerProcess implements AutoCloseable {
             }
             return answer.asFlux()
                     .timeout(
-                            PATIENCE,
+                            patience,
                             Mono.error(() -> new DemoException("Process " + number + " did not reply within "
-                                    + PATIENCE.toSeconds() + " seconds.")));
+                                    + patience.toSeconds() + " seconds.")));
         });
     }
 

@@ -2,6 +2,7 @@ package io.reactivelock.demo;
 
 import io.r2dbc.spi.Connection;
 import io.reactivelock.Lease;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
@@ -9,7 +10,8 @@ import reactor.core.publisher.Mono;
 /** The mode with lock and guard. The guard rejects the writes of a holder that lost its lock. */
 record LockAndGuard(DemoLocks locks, R2dbcFencingGuard guard) implements Exclusion {
     static LockAndGuard of(DemoLocks locks, DemoDatabase database) {
-        return new LockAndGuard(locks, R2dbcFencingGuard.create(database.connections()));
+        FencingGuardOptions options = FencingGuardOptions.defaults().observer(locks.reporter());
+        return new LockAndGuard(locks, R2dbcFencingGuard.create(database.connections(), options));
     }
 
     @Override

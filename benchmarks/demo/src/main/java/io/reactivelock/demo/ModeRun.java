@@ -145,7 +145,7 @@ final class ModeRun {
      * @param locks URI of the lock server, or null if the locks are in the stock database
      * @param postgres R2DBC URL of the stock database
      * @param schema the demo's schema
-     * @param run the prefix of this run's lock names
+     * @param run the prefix of this run's keys in Redis
      */
     record Setting(@Nullable String locks, String postgres, String schema, String run) {
         Command open(long id, DemoMode mode, Duration lease) {

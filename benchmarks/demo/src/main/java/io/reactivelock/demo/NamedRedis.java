@@ -58,7 +58,7 @@ final class NamedRedis implements AutoCloseable {
         return "Redis " + version + ", external, " + address;
     }
 
-    /** Deletes the keys that hold the last tokens of this run's locks. */
+    /** Deletes the keys that hold this run's notes and last tokens. */
     void deleteKeysOf(String run) {
         ScanIterator<String> keys = ScanIterator.scan(
                 commands, ScanArgs.Builder.matches("*" + run + "*").limit(1_000));

@@ -1,6 +1,7 @@
 package io.reactivelock.demo;
 
 import io.reactivelock.etcd.EtcdLockBackend;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.mongodb.MongoLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.quorum.QuorumLockBackend;
@@ -57,11 +58,20 @@ final class Session {
     }
 
     private static DemoLocks locks(Command.Open command, Counters counters, DemoDatabase database) {
-        String server = command.locks();
+        LockBackend backend = backend(command.locks(), command.run(), command.lease(), database);
+        return DemoLocks.create(backend, counters, namePrefix(command.mode()), leaseTime(backend, command.lease()));
+    }
+
+    /** Returns the lock name of an item in a mode, without the item's number. */
+    static String namePrefix(DemoMode mode) {
+        return mode.id() + ":item:";
+    }
+
+    /** Opens the lock store. Redis can be the user's own, so the run keeps its locks and notes under a key prefix. */
+    static LockBackend backend(@Nullable String server, String run, Duration lease, DemoDatabase database) {
         LockBackend backend =
-                server == null ? PostgresLockBackend.create(database.connections()) : backend(server, command.lease());
-        return DemoLocks.create(
-                backend, counters, command.run() + command.mode().id() + ":item:", leaseTime(backend, command.lease()));
+                server == null ? PostgresLockBackend.create(database.connections()) : backend(server, lease);
+        return backend instanceof RedisLockBackend redis ? redis.keyPrefix(run) : backend;
     }
 
     /** Returns the wanted lease time, limited to the backend's maximum. */
@@ -103,9 +113,11 @@ final class Session {
     }
 
     private Mono<Void> sell(Command.Sell command, Consumer<Event> events, Runnable lastInstant) {
+        Consumer<StaleTokenException> rejected =
+                stale -> events.accept(new Event.Rejected(command.id(), DemoFailures.sentence(stale)));
         return Flux.fromIterable(command.buyers())
                 .flatMap(
-                        buyer -> checkout.buy(command.item(), buyer, lastInstant)
+                        buyer -> checkout.buy(command.item(), buyer, lastInstant, rejected)
                                 .filter(sold -> sold)
                                 .doOnNext(sold -> events.accept(new Event.Sold(command.id(), buyer))),
                         COUNTERS)

@@ -64,9 +64,12 @@ final class ShopDatabase {
     Mono<Void> reset(DemoPlan plan) {
         return execute("TRUNCATE stock, sale")
                 .thenMany(Flux.range(0, plan.items()))
-                .concatMap(item -> execute("INSERT INTO stock (item, units, initial) VALUES (" + item + ", "
-                        + plan.stockOf(item) + ", " + plan.stockOf(item) + ")"))
+                .concatMap(item -> addItem(item, plan.stockOf(item)))
                 .then();
+    }
+
+    Mono<Void> addItem(int item, int units) {
+        return execute("INSERT INTO stock (item, units, initial) VALUES (" + item + ", " + units + ", " + units + ")");
     }
 
     /**

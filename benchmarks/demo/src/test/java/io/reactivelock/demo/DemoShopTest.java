@@ -51,7 +51,7 @@ class DemoShopTest {
         assertThat(guarded.get("handOffs").asLong()).isPositive();
         assertThat(console.exitCode()).isZero();
         assertThat(console.out()).startsWith("Servers: Redis ").contains("PostgreSQL ", "no unit was sold twice.");
-        assertThat(console.err()).contains("is paused in the middle of a sale");
+        assertThat(console.err()).contains("Watch the locks at http://", "is paused in the middle of a sale");
         assertThat(ProcessHandle.current().descendants().filter(DemoSurvivorsTest::isWorker))
                 .isEmpty();
     }
