@@ -20,6 +20,11 @@ public final class Main {
 
     private static List<Command> commands() {
         List<Command> commands = new ArrayList<>();
+        commands.add(new ListCommand());
+        commands.add(new ShowCommand());
+        commands.add(new WatchCommand());
+        commands.add(new RevokeCommand());
+        commands.add(new ServeCommand());
         commands.add(new InitCommand());
         return commands;
     }

@@ -1,0 +1,161 @@
+package io.reactivelock.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.operate.LockOperations;
+import io.reactivelock.operate.Revocation;
+import io.reactivelock.operate.RevokeStep;
+import io.reactivelock.spi.ListedHold;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Scanner;
+
+/** Shows the holder of a lock, asks, and revokes that grant and no later one. */
+final class RevokeCommand implements Command {
+    private static final Option REASON = Option.valued("--reason", "TEXT", "the reason, for other operators; required");
+    private static final Option YES =
+            Option.flag("--yes", "revokes without asking").or("-y");
+    private static final Option FROM =
+            Option.valued("--from", "HOLDER", "revokes only this holder; required if permits have several");
+    private static final Option RESOURCE =
+            Option.valued("--resource", "NAME", "a resource to fence off, repeatable; default: the lock name");
+    private static final Option NOW =
+            Option.flag("--now", "frees the lock at once even without a fence; only for a dead holder");
+
+    @Override
+    public String name() {
+        return "revoke";
+    }
+
+    @Override
+    public String operands() {
+        return "NAME";
+    }
+
+    @Override
+    public String summary() {
+        return "fences the holder off, and frees its lock";
+    }
+
+    @Override
+    public List<Option> options() {
+        return List.of(REASON, YES, FROM, RESOURCE, NOW);
+    }
+
+    /** One grant, and the entry that it belongs to. */
+    private record Target(FoundLock found, ListedHold hold) {}
+
+    @Override
+    public int run(Arguments arguments, Stores stores, Terminal terminal) {
+        String name = arguments.operands(1, 1, this).get(0);
+        String reason = arguments
+                .text(REASON)
+                .orElseThrow(() -> Failure.usage("a revocation needs a reason; add --reason TEXT"));
+        Optional<Holder> from = arguments.text(FROM).map(Holder::parse);
+        List<String> resources = arguments.has(RESOURCE) ? arguments.all(RESOURCE) : List.of(name);
+        if (arguments.has(RESOURCE) && !stores.hasGuard()) {
+            throw Failure.usage("--resource needs a guard; set RLOCK_FENCE or --fence");
+        }
+
+        Target target = find(stores.operations(), name, from);
+        Revocation revocation = Revocation.of(name, target.hold.holder(), target.hold.token(), reason)
+                .by(operator())
+                .resources(resources);
+        if (!arguments.has(YES)) {
+            confirm(target, resources, arguments.has(NOW), terminal);
+        }
+
+        boolean revoked = false;
+        for (RevokeStep step : target.found
+                .source()
+                .revoke(arguments.has(NOW) ? revocation.withoutWaiting() : revocation)
+                .toIterable()) {
+            revoked |= step.kind() == RevokeStep.Kind.TAKEN_OVER;
+            print(step, arguments.has(Main.JSON), terminal);
+        }
+        return revoked ? Exit.OK : Exit.NO;
+    }
+
+    /** Returns the user and the host, as the log and the page show them. */
+    static String operator() {
+        return System.getProperty("user.name") + " on "
+                + ClientInfo.ofThisProcess("rlock").host();
+    }
+
+    private static Target find(LockOperations operations, String name, Optional<Holder> from) {
+        List<Target> targets = new ArrayList<>();
+        for (FoundLock found : FoundLock.named(operations, name).toIterable()) {
+            found.lock().holds().stream()
+                    .filter(hold -> from.map(holder -> isOf(hold, holder)).orElse(true))
+                    .forEach(hold -> targets.add(new Target(found, hold)));
+        }
+        if (targets.isEmpty()) {
+            throw new Failure(
+                    Exit.NO,
+                    "lock '" + name + "' is not held"
+                            + from.map(holder -> " by " + holder).orElse(""));
+        }
+        if (targets.size() > 1) {
+            throw Failure.usage("'" + name + "' has " + targets.size()
+                    + " holders; choose one with --from HOLDER, as rlock show prints it");
+        }
+        return targets.get(0);
+    }
+
+    /** Also matches the holder's stand-in, so that the same command line finishes an interrupted revocation. */
+    private static boolean isOf(ListedHold hold, Holder holder) {
+        ListedHold named = new ListedHold(holder, hold.permits(), hold.token(), hold.remaining(), null);
+        return hold.holder().equals(holder) || hold.holder().equals(named.standIn());
+    }
+
+    private static void confirm(Target target, List<String> resources, boolean now, Terminal terminal) {
+        LockOperations source = target.found.source();
+        LockText text = new LockText(source);
+        text.details(target.found).forEach(terminal.err()::println);
+        boolean fenced = source.hasGuard();
+        for (String resource : source.hasGuard() ? resources : List.<String>of()) {
+            FencingToken fence = source.fence(resource).block();
+            fenced &= fence != null;
+            terminal.err().println(LockText.fenceLine(resource, fence));
+        }
+        terminal.err().println();
+        terminal.err().println(plan(fenced, now, target.hold));
+        terminal.err().print("Revoke the lock of " + text.holderOf(target.hold) + "? [y/N] ");
+        terminal.err().flush();
+
+        String answer = new Scanner(terminal.in(), UTF_8).findWithinHorizon("[^\\r\\n]*", "yes ".length());
+        if (answer == null || !answer.strip().matches("(?i)y|yes")) {
+            throw new Failure(Exit.NO, "nothing was revoked; scripts confirm with --yes");
+        }
+    }
+
+    private static String plan(boolean fenced, boolean now, ListedHold hold) {
+        if (fenced) {
+            return "The fence will reject this holder's guarded writes. The lock is then freed at once.";
+        }
+        return "Warning: no fence stops this holder. "
+                + (now
+                        ? "It can go on working beside the next holder."
+                        : "The lock stays taken until its lease would have ended, about "
+                                + LockText.time(hold.remaining()) + " from now.");
+    }
+
+    private static void print(RevokeStep step, boolean json, Terminal terminal) {
+        if (json) {
+            Map<String, String> fields = new LinkedHashMap<>();
+            fields.put("step", step.kind().name());
+            fields.put("message", step.message());
+            JsonLines.print(terminal.out(), fields);
+        } else if (step.kind() == RevokeStep.Kind.UNFENCED) {
+            terminal.say("warning: " + step.message());
+        } else {
+            terminal.out().println(Terminal.safe(step.message()));
+        }
+    }
+}

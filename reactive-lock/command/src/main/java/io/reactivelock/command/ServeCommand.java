@@ -1,0 +1,71 @@
+package io.reactivelock.command;
+
+import io.reactivelock.operate.page.LockPage;
+import io.reactivelock.operate.page.LockPageServer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Serves the web page until a signal ends the process. */
+final class ServeCommand implements Command {
+    private static final String DEFAULT_ADDRESS = "127.0.0.1:8410";
+    private static final Option LISTEN =
+            Option.valued("--listen", "HOST:PORT", "the address; port 0 takes a free one; default: " + DEFAULT_ADDRESS);
+    private static final Option ALLOW_REVOKE =
+            Option.flag("--allow-revoke", "lets a browser with the printed key free locks");
+    private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[[0-9a-fA-F:.]+]|[^:\\[\\]]+):([0-9]{1,5})");
+
+    @Override
+    public String name() {
+        return "serve";
+    }
+
+    @Override
+    public String operands() {
+        return "";
+    }
+
+    @Override
+    public String summary() {
+        return "serves a web page with all locks, and prints its address";
+    }
+
+    @Override
+    public List<Option> options() {
+        return List.of(LISTEN, ALLOW_REVOKE);
+    }
+
+    @Override
+    public int run(Arguments arguments, Stores stores, Terminal terminal) {
+        arguments.operands(0, 0, this);
+        InetSocketAddress address = address(arguments.text(LISTEN).orElse(DEFAULT_ADDRESS));
+        LockPage page = LockPage.create(stores.operations(), stores.address().toString());
+        stores.ping();
+        try (LockPageServer server = arguments.has(ALLOW_REVOKE)
+                ? LockPageServer.startRevoking(page, address, RevokeCommand.operator())
+                : LockPageServer.start(page, address)) {
+            if (!address.getAddress().isLoopbackAddress()) {
+                terminal.say("warning: the page has no login and no TLS; every client of this port can read it");
+            }
+            terminal.out().println(server.uri());
+            new CountDownLatch(1).await();
+        } catch (IOException e) {
+            throw new Failure(Exit.UNAVAILABLE, "cannot listen on " + address + ": " + e.getMessage());
+        } catch (InterruptedException e) {
+            // The flag stays cleared, so that the caller can wait for the connections to close.
+            terminal.say("the server has stopped");
+        }
+        return Exit.OK;
+    }
+
+    private static InetSocketAddress address(String text) {
+        Matcher parts = HOST_AND_PORT.matcher(text);
+        if (!parts.matches()) {
+            throw Failure.usage("--listen must be HOST:PORT, such as " + DEFAULT_ADDRESS + ", but was '" + text + "'");
+        }
+        return new InetSocketAddress(parts.group(1), Integer.parseInt(parts.group(2)));
+    }
+}
