@@ -14,6 +14,7 @@ const CONTENTS = {
   Stores: ['redis', 'postgresql', 'etcd', 'zookeeper', 'records', 'others', 'your-own'].map(
     (name) => `docs/stores/${name}.md`,
   ),
+  Operations: docs('operate', 'rlock'),
   Reference: docs('options', 'observability', 'upgrading', 'spec'),
   Evidence: [
     ...docs('reliability'),
