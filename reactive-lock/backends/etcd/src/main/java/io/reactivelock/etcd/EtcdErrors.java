@@ -93,6 +93,11 @@ final class EtcdErrors {
                 cause);
     }
 
+    /** Returns whether the error reports a {@link #foreign} key. */
+    static boolean isForeign(Throwable error) {
+        return error instanceof LockBackendException && error.getCause() instanceof IllegalArgumentException;
+    }
+
     static LockBackendException tokensUsedUp(String name) {
         return failed(name, Kind.PERMANENT, "the fencing tokens of this lock are used up", null);
     }

@@ -3,6 +3,7 @@ package io.reactivelock.etcd;
 import com.google.protobuf.ByteString;
 import io.reactivelock.Holder;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The key layout. Lock names contain no control characters, so the bytes 0, 1 and 2 can end a name:
@@ -54,6 +55,25 @@ record EtcdKeys(String prefix, String client) {
     /** Returns the exclusive end of the user keys. They continue with hexadecimal digits, which sort before "g". */
     ByteString usersEnd() {
         return key(ENTRIES + client + "g");
+    }
+
+    /** Returns whether the key is a user key of any client. */
+    boolean isUser(ByteString key) {
+        return key.startsWith(entries(""));
+    }
+
+    /** Returns the common start of the keys of all locks whose names have this start. */
+    ByteString startingWith(String start) {
+        return key(start);
+    }
+
+    /** Returns the lock name of an entry's key, or null for another key below the prefix. */
+    @Nullable
+    String lockName(ByteString key) {
+        int end = key.size() - HOLDER_LENGTH - 1;
+        return end > prefix.length() && key.byteAt(end) == ENTRIES && key.isValidUtf8()
+                ? key.substring(prefix.length(), end).toStringUtf8()
+                : null;
     }
 
     /** Returns a key that any etcd user with access to the prefix may read. */

@@ -12,6 +12,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.Renewal;
@@ -76,6 +77,7 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
     private final EtcdQueue queue;
     private final EtcdLosses losses;
     private final EtcdNotes notes;
+    private final EtcdDirectory directory;
 
     /**
      * @param channels one channel per member
@@ -106,6 +108,7 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
         queue = new EtcdQueue(entries, leases, grants, clock);
         losses = new EtcdLosses(keys, leases, watches);
         notes = new EtcdNotes(members, keys, leases, clock);
+        directory = new EtcdDirectory(members, keys, entries);
     }
 
     /**
@@ -252,6 +255,11 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
     @Override
     public Optional<LockNotes> notes() {
         return Optional.of(notes);
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(directory);
     }
 
     @Override

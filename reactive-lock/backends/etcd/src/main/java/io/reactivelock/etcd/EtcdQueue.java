@@ -67,6 +67,11 @@ final class EtcdQueue {
                         forget(holder);
                         return grants.granted(state, command);
                     }
+                    if (state.placeOf(holder) < 0) {
+                        // The holder's revoked entry still occupies its key. (O3)
+                        forget(holder);
+                        return Mono.just(new AttemptResult.Busy(state.remaining()));
+                    }
                     awaitTurn(state, command);
                     return queued(state, holder, checkInterval);
                 });

@@ -132,6 +132,14 @@ final class LeasePool {
         }
     }
 
+    /**
+     * Lets the lease of a holder expire, because a revoked entry may depend on it. In the pool, another lock would keep
+     * that entry alive, or {@link #close} would end it early. (O3)
+     */
+    void drop(Holder holder) {
+        byHolder.remove(holder);
+    }
+
     /** Returns an unused lease to the pool. */
     void free(EtcdLease lease) {
         EtcdLease oldest = null;

@@ -136,24 +136,24 @@ final class LockEntries {
     }
 
     /**
-     * Deletes an entry. If the entry is missing but its etcd lease is alive, an earlier release deleted it and lost its
-     * reply.
+     * Deletes an entry, unless it is revoked. If the entry is missing but its user key exists, an earlier release
+     * deleted it and lost its reply.
      *
      * @return whether the entry existed until it was released
      */
     Mono<Boolean> release(String name, Holder holder) {
         return Mono.defer(() -> {
-            ByteString entry = keys.entry(name, holder);
             EtcdLease lease = leases.of(holder);
-            TxnRequest.Builder request =
-                    TxnRequest.newBuilder().addCompare(TxnParts.isThere(entry)).addSuccess(TxnParts.delete(entry));
+            TxnRequest.Builder request = deletion(name, holder);
             if (lease != null) {
                 request.addFailure(TxnParts.get(keys.user(lease.id)));
             }
             return releases.send(name, request.build()).map(answer -> {
-                leases.free(holder);
                 if (answer.getSucceeded() || isUser(answer, holder)) {
+                    leases.free(holder);
                     released.add(holder);
+                } else {
+                    leases.drop(holder);
                 }
                 return released.contains(holder);
             });
@@ -166,17 +166,31 @@ final class LockEntries {
                 .anyMatch(user -> user.getValue().equals(LockEntry.text(holder)));
     }
 
-    /** Deletes the entry of a holder or waiter. */
+    /** Deletes the entry of a holder or waiter, unless it is revoked. */
     Mono<Void> remove(String name, Holder holder) {
-        TxnRequest.Builder request = TxnRequest.newBuilder().addSuccess(TxnParts.delete(keys.entry(name, holder)));
-        return send(name, request).doOnNext(answer -> leases.free(holder)).then();
+        return send(name, deletion(name, holder))
+                .doOnNext(answer -> {
+                    if (answer.getSucceeded()) {
+                        leases.free(holder);
+                    } else {
+                        leases.drop(holder);
+                    }
+                })
+                .then();
+    }
+
+    private TxnRequest.Builder deletion(String name, Holder holder) {
+        ByteString entry = keys.entry(name, holder);
+        return TxnRequest.newBuilder()
+                .addCompare(TxnParts.isAbove(entry, LockEntry.ABOVE_REVOKED))
+                .addSuccess(TxnParts.delete(entry));
     }
 
     /**
      * Reads the entries for a batch of renewals.
      *
      * @param renewals at most as many as fit into one etcd transaction
-     * @return the entries that exist
+     * @return the entries that exist and are not revoked
      */
     Mono<Map<Renewal, LockEntry>> find(List<Renewal> renewals) {
         TxnRequest.Builder request = TxnRequest.newBuilder();
@@ -186,7 +200,10 @@ final class LockEntries {
             for (int i = 0; i < renewals.size(); i++) {
                 Renewal due = renewals.get(i);
                 for (KeyValue stored : answer.getResponses(i).getResponseRange().getKvsList()) {
-                    found.put(due, LockEntry.of(due.name(), stored));
+                    LockEntry entry = LockEntry.of(due.name(), stored);
+                    if (!entry.revoked()) {
+                        found.put(due, entry);
+                    }
                 }
             }
             return found;

@@ -8,16 +8,31 @@ import java.time.Duration;
 /**
  * The key of a holder or waiter.
  *
+ * <p>A revocation marks the value, because a new key would be last in the queue. The mark is a plus sign, which sorts
+ * before all digits, so that one comparison tells a live entry from a revoked or missing one. Older clients parse the
+ * sign as part of the TTL. The mark therefore also adds an offset to the TTL: an older holder that misses its loss
+ * finds a wrong TTL, and rewrites the entry to renew it. The operator's release then leaves that entry alone.
+ *
  * @param created the create revision, which orders the queue
  * @param modified the revision of the last change
  * @param lease the ID of the etcd lease
  * @param seconds the TTL of that lease
  * @param raised the token if it differs from the create revision, otherwise 0
+ * @param revoked whether an operator has taken the lock from this holder
  */
-record LockEntry(Holder holder, long created, long modified, long lease, long seconds, long raised) {
+record LockEntry(Holder holder, long created, long modified, long lease, long seconds, long raised, boolean revoked) {
+    /** Sorts after each revoked value, and before all other values. */
+    static final ByteString ABOVE_REVOKED = text("0");
+
+    private static final String REVOKED = "+";
+
+    /** Exceeds the longest lease time, in seconds. */
+    private static final long REVOKED_OFFSET = 100_000_000;
+
     /** Parses an entry. Throws a permanent error for a foreign key. */
     static LockEntry of(String name, KeyValue stored) {
         String[] words = stored.getValue().toStringUtf8().split(" ", 2);
+        boolean revoked = words[0].startsWith(REVOKED);
         try {
             if (stored.getLease() == 0) {
                 throw new IllegalArgumentException("the key has no etcd lease");
@@ -27,8 +42,9 @@ record LockEntry(Holder holder, long created, long modified, long lease, long se
                     stored.getCreateRevision(),
                     stored.getModRevision(),
                     stored.getLease(),
-                    Long.parseLong(words[0]),
-                    words.length == 1 ? 0 : Long.parseLong(words[1]));
+                    Long.parseLong(words[0]) - (revoked ? REVOKED_OFFSET : 0),
+                    words.length == 1 ? 0 : Long.parseLong(words[1]),
+                    revoked);
         } catch (IllegalArgumentException e) {
             throw EtcdErrors.foreign(name, stored.getKey(), e);
         }
@@ -40,6 +56,11 @@ record LockEntry(Holder holder, long created, long modified, long lease, long se
 
     static ByteString value(long seconds, long raised) {
         return text(raised == 0 ? seconds : seconds + " " + raised);
+    }
+
+    /** Returns the value of this entry after a revocation. */
+    ByteString revokedValue() {
+        return text(REVOKED).concat(value(REVOKED_OFFSET + seconds, raised));
     }
 
     /** Returns the requested lease time. etcd keeps the entry slightly longer. */

@@ -64,7 +64,7 @@ record LockState(String name, long revision, List<LockEntry> entries, long raise
 
     /** Returns the state of a free lock after the holder has entered it in this revision. */
     LockState heldBy(Holder holder, EtcdLease lease) {
-        LockEntry only = new LockEntry(holder, revision, revision, lease.id, lease.seconds, 0);
+        LockEntry only = new LockEntry(holder, revision, revision, lease.id, lease.seconds, 0, false);
         return new LockState(name, revision, List.of(only), raised, raisedAt, true);
     }
 
@@ -73,10 +73,10 @@ record LockState(String name, long revision, List<LockEntry> entries, long raise
         return new LockState(name, revision, entries.subList(1, entries.size()), raised, raisedAt, false);
     }
 
-    /** Returns the place in the queue: 0 if the holder has the lock, -1 if it has no entry. */
+    /** Returns the place in the queue: 0 if the holder has the lock, -1 if its entry is missing or revoked. */
     int placeOf(Holder holder) {
         for (int i = 0; i < entries.size(); i++) {
-            if (entries.get(i).holder().equals(holder)) {
+            if (entries.get(i).holder().equals(holder) && !entries.get(i).revoked()) {
                 return i;
             }
         }

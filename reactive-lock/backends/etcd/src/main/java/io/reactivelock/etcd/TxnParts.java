@@ -26,12 +26,13 @@ final class TxnParts {
         return areAbsent(key, ByteString.EMPTY);
     }
 
-    static Compare isThere(ByteString key) {
+    /** Requires that the key exists, and that its value sorts after the given value. */
+    static Compare isAbove(ByteString key, ByteString value) {
         return Compare.newBuilder()
-                .setTarget(Compare.CompareTarget.CREATE)
+                .setTarget(Compare.CompareTarget.VALUE)
                 .setResult(Compare.CompareResult.GREATER)
                 .setKey(key)
-                .setCreateRevision(0)
+                .setValue(value)
                 .build();
     }
 

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNotes;
+import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LockBackendContract;
+import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.LossSignalsContract;
 import io.reactivelock.testkit.WaitQueueContract;
@@ -22,7 +24,13 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
-class EtcdContractTest implements WaitQueueContract, LossSignalsContract, LockNotesContract, ForeignEntryContract {
+class EtcdContractTest
+        implements WaitQueueContract,
+                LossSignalsContract,
+                LockNotesContract,
+                ForeignEntryContract,
+                DirectoryQueueContract,
+                LockListingContract {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();
 
@@ -51,6 +59,11 @@ class EtcdContractTest implements WaitQueueContract, LossSignalsContract, LockNo
     @Override
     public Duration leaseTime() {
         return Duration.ofSeconds(1);
+    }
+
+    @Override
+    public int locksForSeveralSteps() {
+        return 110;
     }
 
     @Override
