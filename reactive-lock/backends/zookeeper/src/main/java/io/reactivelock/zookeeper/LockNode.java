@@ -1,6 +1,8 @@
 package io.reactivelock.zookeeper;
 
 import io.reactivelock.Holder;
+import io.reactivelock.spi.ListedHold;
+import java.time.Duration;
 import java.util.regex.Pattern;
 
 /**
@@ -40,6 +42,16 @@ record LockNode(String name, Holder holder, int number) {
     /** Returns the name that replaces an exhausted node, which the given transaction created. */
     static String spareName(Holder holder, long transaction) {
         return prefix(holder) + (FIRST_SPARE + Math.floorMod(transaction, SPARE_NUMBERS));
+    }
+
+    /** Returns the node that takes this node's place in a revocation. A stand-in is its own stand-in. */
+    LockNode standIn() {
+        Holder standIn = standIn(holder);
+        return new LockNode(standIn + name.substring(HOLDER_LENGTH), standIn, number);
+    }
+
+    static Holder standIn(Holder holder) {
+        return new ListedHold(holder, 1, 0, Duration.ZERO, null).standIn();
     }
 
     /** Returns whether the container's counter had ended when the node was created. */

@@ -58,7 +58,7 @@ record LockQueue(List<LockNode> nodes, boolean raised) {
         return new LockQueue(List.copyOf(nodes), nodes.size() < children.names().size());
     }
 
-    private static LockBackendException foreign(String lockName) {
+    static LockBackendException foreign(String lockName) {
         return new LockBackendException(
                 lockName, Kind.PERMANENT, "the node " + container(lockName) + " has foreign data or children", null);
     }

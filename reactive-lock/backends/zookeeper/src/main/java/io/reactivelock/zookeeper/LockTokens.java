@@ -11,7 +11,7 @@ import reactor.core.publisher.Mono;
  * that later tokens exceed it.
  */
 final class LockTokens {
-    private static final Stored NONE = new Stored(0, "", -1);
+    static final Stored NONE = new Stored(0, "", -1);
 
     private final Requests requests;
 
@@ -25,7 +25,7 @@ final class LockTokens {
      * @param holder the holder of that token
      * @param version the version of the token's node, or -1 if there is no such node
      */
-    private record Stored(long token, String holder, int version) {
+    record Stored(long token, String holder, int version) {
         static Stored of(Requests.Data data) {
             String[] words = data.text().split(" ", -1);
             return new Stored(Long.parseLong(words[0]), words[1], data.stat().getVersion());
@@ -61,7 +61,7 @@ final class LockTokens {
         return !queue.raised() && place.command().tokenAbove() == 0;
     }
 
-    private Mono<Stored> stored(String lockName, LockQueue queue) {
+    Mono<Stored> stored(String lockName, LockQueue queue) {
         return queue.raised()
                 ? Mono.fromFuture(() -> requests.read(LockQueue.token(lockName), false), true)
                         .map(Stored::of)

@@ -34,9 +34,13 @@ final class QueueOrder {
 
     /**
      * Emits the node's rank, or nothing if the node is gone. A mark overwrites the first czxid of a moved node, but
-     * only the holder has a mark.
+     * only the holder has a mark. A node that was revoked since the listing lives on as its stand-in. (O3)
      */
     private Mono<Ranked> ranked(String lockName, LockNode node) {
+        return rank(lockName, node).switchIfEmpty(Mono.defer(() -> rank(lockName, node.standIn())));
+    }
+
+    private Mono<Ranked> rank(String lockName, LockNode node) {
         return read(LockQueue.container(lockName) + "/" + node.name())
                 .map(data -> new Ranked(node, data.isMarked() ? Long.MIN_VALUE : data.transaction()));
     }

@@ -137,7 +137,7 @@ final class Requests {
     CompletableFuture<Data> read(String path, boolean watched) {
         CompletableFuture<Data> answer = new CompletableFuture<>();
         DataCallback callback = (code, asked, context, bytes, stat) ->
-                complete(answer, code, path, () -> new Data(new String(bytes, UTF_8), stat));
+                complete(answer, code, path, () -> new Data(bytes == null ? "" : new String(bytes, UTF_8), stat));
         handle.getData(path, watched, callback, null);
         return answer;
     }
@@ -205,6 +205,27 @@ final class Requests {
      */
     CompletableFuture<List<OpResult>> takeNew(String path, long transaction) {
         return multi(taking(path, transaction, 0));
+    }
+
+    /**
+     * Replaces a node atomically by a node of this session. A watch on it fires with a data change, so its follower
+     * reads the queue. After a plain deletion, the follower would take the lock without a read.
+     *
+     * @param text the data of the new node
+     * @param unchanged the path of a node that must still have the given version, or -1 to be still missing
+     */
+    CompletableFuture<List<OpResult>> replace(String path, String newPath, String text, String unchanged, int version) {
+        List<Op> operations = new ArrayList<>(List.of(
+                Op.setData(path, NO_DATA, ANY_VERSION),
+                Op.delete(path, ANY_VERSION),
+                Op.create(newPath, text.getBytes(US_ASCII), acl, CreateMode.EPHEMERAL)));
+        if (version < 0) {
+            operations.add(Op.create(unchanged, NO_DATA, acl, CreateMode.PERSISTENT));
+            operations.add(Op.delete(unchanged, ANY_VERSION));
+        } else {
+            operations.add(Op.check(unchanged, version));
+        }
+        return multi(operations);
     }
 
     private List<Op> taking(String path, long transaction, int version) {

@@ -6,6 +6,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.Renewal;
@@ -34,8 +35,8 @@ import reactor.core.scheduler.Schedulers;
  * LockClient locks = LockClient.create(backend);
  * }</pre>
  *
- * <p>One session holds all locks of a backend, and opens on first use. Waiters use a second, shorter session. Results
- * arrive on Reactor's parallel scheduler; do not block it. This class is thread-safe.
+ * <p>One session holds all locks of a backend, and opens on first use. Waiters use a second, shorter session, and the
+ * directory a third. Results arrive on Reactor's parallel scheduler; do not block it. This class is thread-safe.
  *
  * <p>{@linkplain Consistency#LINEARIZABLE No failover grants a lock twice}. If the session expires, all its leases are
  * lost, and the next call opens a new session. A dead process keeps its locks for the session timeout, regardless of
@@ -48,7 +49,7 @@ import reactor.core.scheduler.Schedulers;
 public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossSignals {
     private static final Duration DEFAULT_SESSION_TIMEOUT = Duration.ofSeconds(40);
     private static final Duration MIN_SESSION_TIMEOUT = Duration.ofSeconds(1);
-    private static final Duration MAX_SESSION_TIMEOUT = Duration.ofDays(1);
+    private static final Duration MAX_SESSION_TIMEOUT = LongestSession.TIMEOUT;
     private static final Duration MILLISECOND = Duration.ofMillis(1);
 
     private final Connector connector;
@@ -59,6 +60,7 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
     private final Listeners<Holder> losses = new Listeners<>();
     private final Sessions<OpenSession> sessions;
     private final LockNotes notes;
+    private final ZooKeeperDirectory directory;
 
     /** A factory for ZooKeeper handles, for example with TLS or credentials. */
     @FunctionalInterface
@@ -81,6 +83,7 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
         leaseTimes = new LeaseTimes(MILLISECOND, SessionLife.longestLease(sessionTimeout), MILLISECOND);
         sessions = new Sessions<>(() -> new OpenSession(connector, sessionTimeout, acl, signals, losses));
         notes = new ZooKeeperNotes(sessions);
+        directory = new ZooKeeperDirectory(connector, sessionTimeout, acl);
     }
 
     /**
@@ -207,6 +210,11 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
     }
 
     @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(directory);
+    }
+
+    @Override
     public Consistency consistency() {
         return Consistency.LINEARIZABLE;
     }
@@ -224,6 +232,6 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
     /** Ends the sessions. Unreleased leases last until their lease time ends. */
     @Override
     public Mono<Void> close() {
-        return sessions.close();
+        return Mono.whenDelayError(sessions.close(), directory.close());
     }
 }

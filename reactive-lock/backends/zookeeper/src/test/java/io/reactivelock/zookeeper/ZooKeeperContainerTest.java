@@ -10,12 +10,15 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.LockDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.server.DataNode;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.junit.jupiter.api.AfterAll;
@@ -112,6 +115,28 @@ class ZooKeeperContainerTest {
                 .hasSize(2)
                 .doesNotHaveDuplicates()
                 .allMatch(node -> LockNode.of(node).number() - Integer.MAX_VALUE < 0);
+    }
+
+    @Test
+    @DisplayName("O3: after the last number, a node that is revoked during a read of the queue keeps the first place")
+    void ranksAStandInFirst() throws Exception {
+        setCounter(Integer.MAX_VALUE);
+        get(backend.tryAcquire(request(name)));
+        get(backend.enqueue(request(name), PATIENCE));
+        LockDirectory directory = backend.directory().orElseThrow();
+        ListedHold hold = get(directory.inspect(name)).holds().get(0);
+        ZooKeeper handle = new ZooKeeper(standalone.address(), (int) PATIENCE.toMillis(), event -> {});
+        try {
+            Requests requests = new Requests(handle, ZooDefs.Ids.OPEN_ACL_UNSAFE);
+            Requests.Children listed = get(Mono.fromFuture(requests.children(LockQueue.container(name))));
+
+            assertThat(get(directory.revoke(name, hold))).isTrue();
+
+            assertThat(get(new QueueOrder(requests).of(name, listed)).isHeldBy(hold.standIn()))
+                    .isTrue();
+        } finally {
+            handle.close();
+        }
     }
 
     @Test

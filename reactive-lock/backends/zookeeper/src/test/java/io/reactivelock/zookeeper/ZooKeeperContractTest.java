@@ -1,13 +1,19 @@
 package io.reactivelock.zookeeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockBackendException;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockNotes;
+import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LockBackendContract;
+import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.LossSignalsContract;
 import io.reactivelock.testkit.WaitQueueContract;
@@ -15,6 +21,7 @@ import io.reactivelock.testservers.ZooKeeperExtension;
 import java.time.Duration;
 import java.util.List;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,9 +30,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import reactor.util.retry.Retry;
 
 @Execution(ExecutionMode.CONCURRENT)
-class ZooKeeperContractTest implements WaitQueueContract, ForeignEntryContract, LossSignalsContract, LockNotesContract {
+class ZooKeeperContractTest
+        implements WaitQueueContract,
+                ForeignEntryContract,
+                LossSignalsContract,
+                LockNotesContract,
+                DirectoryQueueContract,
+                LockListingContract {
     @RegisterExtension
     static final ZooKeeperExtension ZOOKEEPER = new ZooKeeperExtension();
 
@@ -68,6 +82,38 @@ class ZooKeeperContractTest implements WaitQueueContract, ForeignEntryContract, 
     @Override
     public Duration longLeaseTime() {
         return Duration.ofMinutes(1);
+    }
+
+    @Override
+    public int locksForSeveralSteps() {
+        return 110;
+    }
+
+    /** A stand-in lasts for the servers' longest session, so the operator's handles get a short one instead. */
+    @Test
+    @Override
+    @DisplayName("O3: a revoked lock outlasts its operator and its remaining time, and then becomes free by itself")
+    public void freesARevokedLockAtTheEndOfItsLease() {
+        String name = LockBackendContract.newName();
+        time().await(backend.tryAcquire(new AcquireCommand(
+                name, ZooKeeperFixture.holder(), SESSION.multipliedBy(2).dividedBy(3), 0, 1)));
+        ZooKeeperLockBackend operator = ZooKeeperLockBackend.create(
+                (timeout, watcher) -> new ZooKeeper(ZOOKEEPER.ensemble().connectString(), 4_000, watcher));
+        LockDirectory directory = operator.directory().orElseThrow();
+        // A slow machine can miss such a short session.
+        Retry again = Retry.max(10);
+        ListedHold hold =
+                time().await(directory.inspect(name).retryWhen(again)).holds().get(0);
+
+        long before = time().nanos();
+        time().await(directory
+                .revoke(name, hold)
+                .retryWhen(again)
+                .then(operator.close())
+                .thenReturn(true));
+
+        ZooKeeperFixture.await("a free lock", () -> fixture.nodes(name).isEmpty());
+        assertThat(Duration.ofNanos(time().nanos() - before)).isGreaterThanOrEqualTo(hold.remaining());
     }
 
     @Override
