@@ -114,6 +114,10 @@
       <artifactId>vertx-adapter-pg-guard</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-web</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-mutiny</artifactId>
     </dependency>

@@ -80,6 +80,17 @@
       <artifactId>lettuce-core</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- optional: only VertxLockPage needs it -->
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-operate</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-web</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-redis</artifactId>

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.pgguard.reactor.ReactorFencingGuard;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -77,6 +80,20 @@ class VertxFencingGuardTest {
     void close() {
         proxy.close();
         await(vertx.close());
+    }
+
+    @Test
+    void theReactorViewFencesOff() {
+        Duration patience = Duration.ofMinutes(2);
+        FencingGuard view = ReactorFencingGuard.of(guard);
+        assertThat(view.options()).isSameAs(guard.options());
+        assertThat(view.highestToken(resource).block(patience)).isEqualTo(token);
+        assertThat(view.highestToken(resource + "x").block(patience)).isNull();
+        assertThat(view.fenceOff(resource + "x", token.value()).block(patience)).isFalse();
+
+        assertThat(view.fenceOff(resource, token.value()).block(patience)).isTrue();
+
+        assertThatThrownBy(() -> view.advance(resource, token).block(patience)).isInstanceOf(StaleTokenException.class);
     }
 
     private enum Kinds {

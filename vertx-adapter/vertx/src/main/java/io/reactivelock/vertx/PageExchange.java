@@ -1,0 +1,149 @@
+package io.reactivelock.vertx;
+
+import io.reactivelock.operate.page.LockPage;
+import io.reactivelock.operate.page.PageReply;
+import io.reactivelock.operate.page.PageRequest;
+import io.reactivelock.operate.page.PageViewer;
+import io.vertx.core.Context;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscription;
+import reactor.core.publisher.BaseSubscriber;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/** One request to the web page, and its response. */
+final class PageExchange {
+    private static final Logger LOG = Loggers.getLogger(VertxLockPage.class);
+    private static final int TOO_LARGE = 413;
+    private static final int SERVER_ERROR = 500;
+
+    private final Context context;
+    private final LockPage page;
+    private final HttpServerRequest request;
+    private final HttpServerResponse response;
+    private final PageViewer viewer;
+
+    PageExchange(Context context, LockPage page, HttpServerRequest request, PageViewer viewer) {
+        this.context = context;
+        this.page = page;
+        this.request = request;
+        this.response = request.response();
+        this.viewer = viewer;
+    }
+
+    void start(@Nullable Buffer body) {
+        if (body != null) {
+            respond(body);
+        } else if (!request.isEnded()) {
+            read();
+        } else if (request.method().equals(HttpMethod.POST) && request.bytesRead() > 0) {
+            refuse(SERVER_ERROR, "The request's body was already read. Pass it to handle, or pause the request.");
+        } else {
+            respond(Buffer.buffer());
+        }
+    }
+
+    private void read() {
+        Buffer body = Buffer.buffer();
+        request.handler(chunk -> {
+            // Discards the rest of a long body, so that the connection stays usable.
+            if (body.length() <= PageRequest.MAX_BODY_BYTES) {
+                body.appendBuffer(chunk);
+                if (body.length() > PageRequest.MAX_BODY_BYTES) {
+                    respond(body);
+                }
+            }
+        });
+        request.endHandler(end -> {
+            if (body.length() <= PageRequest.MAX_BODY_BYTES) {
+                respond(body);
+            }
+        });
+        request.resume();
+    }
+
+    private void respond(Buffer body) {
+        if (body.length() > PageRequest.MAX_BODY_BYTES) {
+            refuse(TOO_LARGE, "The body must have at most " + PageRequest.MAX_BODY_BYTES + " bytes.");
+            return;
+        }
+        PageRequest call =
+                new PageRequest(request.method().name(), request.query(), request::getHeader, body.toString());
+        page.respond(call, viewer).subscribe(reply -> context.runOnContext(now -> write(reply)), this::fail);
+    }
+
+    private void write(PageReply reply) {
+        if (isOver()) {
+            return;
+        }
+        response.setStatusCode(reply.status());
+        reply.headers().forEach(response::putHeader);
+        if (reply.isStream()) {
+            response.setChunked(true);
+            reply.stream().subscribe(new Updates());
+        } else {
+            var unused = response.end(reply.body()); // a failure means that the browser has left
+        }
+    }
+
+    private void fail(Throwable failure) {
+        LOG.warn("a request to the web page failed", failure);
+        context.runOnContext(now -> refuse(SERVER_ERROR, "The request failed. The server's log has the cause."));
+    }
+
+    private void refuse(int status, String sentence) {
+        if (isOver()) {
+            return;
+        }
+        if (!response.headWritten()) {
+            response.setStatusCode(status).putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8");
+        }
+        var unused = response.end(sentence);
+    }
+
+    /** The browser may have left, or a timeout handler may have answered. */
+    private boolean isOver() {
+        return response.closed() || response.ended();
+    }
+
+    /**
+     * A subscriber that requests the next update when the last one has left, so that none queues up. The next update
+     * also finds a closed connection, because the response's only close handler may be in use by Vert.x Web.
+     */
+    private final class Updates extends BaseSubscriber<String> {
+        @Override
+        protected void hookOnSubscribe(Subscription subscription) {
+            request(1);
+        }
+
+        @Override
+        protected void hookOnNext(String update) {
+            context.runOnContext(now -> {
+                if (isOver()) {
+                    dispose();
+                } else {
+                    response.write(update).onSuccess(sent -> request(1)).onFailure(gone -> dispose());
+                }
+            });
+        }
+
+        @Override
+        protected void hookOnComplete() {
+            context.runOnContext(now -> {
+                if (!isOver()) {
+                    var unused = response.end();
+                }
+            });
+        }
+
+        @Override
+        protected void hookOnError(Throwable failure) {
+            fail(failure);
+        }
+    }
+}
