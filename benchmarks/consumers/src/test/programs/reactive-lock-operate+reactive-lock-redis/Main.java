@@ -1,0 +1,25 @@
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.operate.LockOperations;
+import io.reactivelock.operate.page.LockPage;
+import io.reactivelock.operate.page.LockPageServer;
+import io.reactivelock.redis.RedisLockBackend;
+import java.io.InputStream;
+
+class Main {
+    public static void main(String[] arguments) throws Exception {
+        RedisLockBackend backend = RedisLockBackend.create(System.getenv("REDIS"));
+        LockClient locks = LockClient.create(backend);
+        LockOperations operations = LockOperations.create(backend);
+        try (LockPageServer server = LockPageServer.start(LockPage.create(operations, "Redis"));
+                InputStream page = server.uri().toURL().openStream()) {
+            System.out.println("the page has " + page.readAllBytes().length + " bytes");
+        }
+        String done = locks.withLock(LockRequest.of("item:42"), lease -> operations.inspect(lease.name()))
+                .map(lock -> "held " + lock.name())
+                .block();
+        System.out.println(done);
+        locks.close().block();
+        System.exit(0);
+    }
+}
