@@ -3,6 +3,7 @@ package io.reactivelock.operate.page;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -12,28 +13,32 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
  * A small server for a {@link LockPage}, on the JDK's module {@code jdk.httpserver}. It has no TLS and no login: every
  * client that reaches its port can read the lock names. Keep it on the loopback address, and reach it through a tunnel.
  *
  * <p>The server answers only to IP addresses, to {@code localhost}, and to the host name of its address. Another site
- * therefore cannot read it by pointing its own name at this machine. It has at most 16 workers and 32 streams; further
- * browsers poll. Thread-safe.
+ * therefore cannot read it by pointing its own name at this machine. It has at most 48 workers and 32 streams; further
+ * browsers poll. It drops a request after 40 s. Thread-safe.
  */
 public final class LockPageServer implements AutoCloseable {
     static final int MAX_STREAMS = 32;
     static final String KEY_HEADER = "X-Lock-Page-Key";
 
-    private static final Logger LOG = Loggers.getLogger(LockPageServer.class);
-    private static final Duration CLIENT_TIME = Duration.ofSeconds(20);
+    private static final int THREADS = MAX_STREAMS + 16;
+    private static final Duration REQUEST_TIME = Duration.ofSeconds(40);
+
+    /** Ends a stream within the time of a request. The browser then connects again. */
+    private static final int EVENTS_PER_STREAM = 30;
+
+    private static final int CHUNKED = 0;
+    private static final int NO_BODY = -1;
     private static final int KEY_BYTES = 16;
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -43,12 +48,11 @@ public final class LockPageServer implements AutoCloseable {
     private final String key;
     private final Pattern ownHosts;
     private final Semaphore streams = new Semaphore(MAX_STREAMS);
-    private final Sinks.Empty<Void> closed = Sinks.empty();
     private final Workers workers;
     private final HttpServer server;
     private final URI uri;
 
-    LockPageServer(LockPage page, InetSocketAddress address, @Nullable PageViewer operator, Duration clientTime)
+    LockPageServer(LockPage page, InetSocketAddress address, @Nullable PageViewer operator, Duration requestTime)
             throws IOException {
         if (address.isUnresolved()) {
             throw new IllegalArgumentException("the address must be resolved, but was " + address);
@@ -67,7 +71,7 @@ public final class LockPageServer implements AutoCloseable {
                 "(localhost|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]|" + Pattern.quote(address.getHostString())
                         + ")(:\\d{1,5})?",
                 Pattern.CASE_INSENSITIVE);
-        workers = new Workers(clientTime);
+        workers = new Workers(THREADS, requestTime);
         server = HttpServer.create(address, 0);
         uri = URI.create("http://" + host(address.getAddress()) + ":"
                 + server.getAddress().getPort() + "/" + (operator == null ? "" : "#key=" + key));
@@ -96,7 +100,7 @@ public final class LockPageServer implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public static LockPageServer start(LockPage page, InetSocketAddress address) throws IOException {
-        return new LockPageServer(page, address, null, CLIENT_TIME);
+        return new LockPageServer(page, address, null, REQUEST_TIME);
     }
 
     /**
@@ -111,7 +115,7 @@ public final class LockPageServer implements AutoCloseable {
      */
     public static LockPageServer startRevoking(LockPage page, InetSocketAddress address, String operator)
             throws IOException {
-        return new LockPageServer(page, address, PageViewer.readOnly().revokingAs(operator), CLIENT_TIME);
+        return new LockPageServer(page, address, PageViewer.readOnly().revokingAs(operator), REQUEST_TIME);
     }
 
     /** {@return the address to open in a browser} If the server can revoke, its fragment has the secret key. */
@@ -125,27 +129,45 @@ public final class LockPageServer implements AutoCloseable {
      */
     @Override
     public void close() {
-        closed.tryEmitEmpty();
         server.stop(0);
         workers.close();
     }
 
     private void handle(HttpExchange http) throws IOException {
-        Exchange exchange = new Exchange(http, workers);
-        reply(http)
-                .flatMap(reply -> reply.isStream() ? stream(exchange, reply) : exchange.send(reply))
-                .takeUntilOther(closed.asMono())
-                .subscribe(null, failure -> {
-                    LOG.debug("a reply of the page was not delivered", failure);
-                    http.close();
-                });
+        PageReply reply;
+        try (Inbox<PageReply> inbox = Inbox.of(reply(http).flux())) {
+            reply = inbox.next().orElseThrow();
+        }
+        if (!reply.isStream()) {
+            send(http, reply);
+        } else if (streams.tryAcquire()) {
+            try {
+                send(http, reply);
+            } finally {
+                streams.release();
+            }
+        } else {
+            send(http, PageReply.error(503, "the server has at most " + MAX_STREAMS + " streams; poll"));
+        }
     }
 
-    private Mono<Void> stream(Exchange exchange, PageReply reply) {
-        if (!streams.tryAcquire()) {
-            return exchange.send(PageReply.error(503, "the server has at most " + MAX_STREAMS + " streams; poll"));
+    private static void send(HttpExchange http, PageReply reply) throws IOException {
+        reply.headers().forEach(http.getResponseHeaders()::set);
+        if (http.getRequestMethod().equals("HEAD")) {
+            http.sendResponseHeaders(reply.status(), NO_BODY);
+            return;
         }
-        return exchange.send(reply).doFinally(signal -> streams.release());
+        byte[] body = reply.body().getBytes(StandardCharsets.UTF_8);
+        http.sendResponseHeaders(reply.status(), reply.isStream() ? CHUNKED : body.length);
+        OutputStream out = http.getResponseBody();
+        out.write(body);
+        try (Inbox<String> events = Inbox.of(reply.stream().take(EVENTS_PER_STREAM))) {
+            for (Optional<String> event = events.next(); event.isPresent(); event = events.next()) {
+                out.write(event.get().getBytes(StandardCharsets.UTF_8));
+                out.flush();
+            }
+        }
+        out.close();
     }
 
     private Mono<PageReply> reply(HttpExchange http) throws IOException {

@@ -24,8 +24,8 @@ import reactor.core.publisher.Mono;
  * A failed run leaves the earlier result in place, and adds a problem until a run succeeds. Thread-safe.
  */
 final class Survey {
-    /** A pass waits for the store during a tenth of its time. */
-    private static final int REST = 9;
+    /** A pass waits for the store during a fifth of its time. */
+    private static final int REST = 4;
 
     private static final Duration BETWEEN_PASSES = Duration.ofSeconds(2);
     private static final Duration BETWEEN_REFRESHES = Duration.ofSeconds(1);

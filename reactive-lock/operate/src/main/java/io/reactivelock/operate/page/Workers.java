@@ -15,22 +15,20 @@ import java.util.concurrent.TimeUnit;
  */
 final class Workers implements Executor {
     static final String NAME = "reactive-lock-page";
-    static final int THREADS = 16;
     private static final int QUEUED = 256;
 
     private final Duration limit;
     private final ThreadPoolExecutor pool;
     private final ScheduledThreadPoolExecutor timer;
 
-    Workers(Duration limit) {
+    Workers(int size, Duration limit) {
         this.limit = limit;
         ThreadFactory threads = task -> {
             Thread thread = new Thread(task, NAME);
             thread.setDaemon(true);
             return thread;
         };
-        pool = new ThreadPoolExecutor(
-                THREADS, THREADS, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(QUEUED), threads);
+        pool = new ThreadPoolExecutor(size, size, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(QUEUED), threads);
         pool.allowCoreThreadTimeOut(true);
         timer = new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);

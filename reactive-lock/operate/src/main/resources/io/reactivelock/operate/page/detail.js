@@ -55,7 +55,7 @@ function sinceFact(hold) {
 function holdFacts(hold) {
   const {late, bar, unrenewed} = lease(hold);
   const holder = hold.revoked
-    ? [make('b', 'warn', 'Revoked'), make('small', '', 'Stays taken until the old lease would have ended.')]
+    ? [make('b', 'warn', 'Revoked'), make('small', '', 'Becomes free when the old lease would have ended.')]
     : [make('b', '', untrusted(who(hold))), hold.pid && make('span', 'quiet', `, pid ${hold.pid}`),
       make('small', '', make('span', 'code', hold.holder))];
   return [
@@ -68,11 +68,13 @@ function holdFacts(hold) {
 }
 
 function holdPart(hold, fence) {
-  const label = hold.revoked ? 'Finish the revocation…' : chosen.kind === 'lock' ? 'Free this lock…' : 'Free these permits…';
+  const label = hold.revoked ? 'Finish the revocation…'
+    : chosen.kind === 'lock' ? 'Free this lock…' : 'Free these permits…';
+  const style = hold.revoked ? '' : 'danger';
   const mayFree = overview?.operator !== undefined && !chosen.masked;
   return part(
     make('dl', '', holdFacts(hold), fence && fenceFact(fence, hold)),
-    mayFree && make('button', {type: 'button', class: 'danger', 'data-free': hold.holder}, label));
+    mayFree && make('button', {type: 'button', class: style, 'data-free': hold.holder}, label));
 }
 
 function queuePart(lock) {
@@ -80,9 +82,10 @@ function queuePart(lock) {
     waiter.waitedFor !== undefined && make('span', 'quiet', duration(waiter.waitedFor)));
   const more = lock.waiting - lock.waiters.length;
   return part(
-    make('h3', '', lock.waiting ? `${number(lock.waiting)} waiting, in this order` : 'The queue is empty'),
+    make('h3', '', lock.waiting ? `${number(lock.waiting)} waiting, in this order` : 'No waiter in the queue'),
     lock.waiters.length > 0 && make('ol', 'numbered', lock.waiters.map(entry)),
-    more > 0 && make('p', 'quiet', `and ${number(more)} more`));
+    more > 0 && make('p', 'quiet', `and ${number(more)} more`),
+    make('p', '', make('small', '', 'Waiters that poll or wait inside a client are not shown.')));
 }
 
 function lockParts({lock, fence}) {
@@ -106,7 +109,8 @@ function showDetail() {
   }
   const listed = chosen.masked && overview.rows?.find(lock => keyOf(lock) === chosen.key);
   const reply = listed ? {lock: listed} : chosen.reply;
-  const absent = chosen.masked ? 'This grant has left the list.' : chosen.failure ? 'Not known.' : 'Reading the lock…';
+  const absent = chosen.masked ? 'This grant has left the list.'
+    : chosen.failure ? 'Not known.' : 'Reading the lock…';
   const limit = chosen.masked ? 'A masked lock cannot be looked up or freed.'
     : overview && overview.operator === undefined && `This page is read-only. ${overview.hint}`;
   fill(at('detail'),

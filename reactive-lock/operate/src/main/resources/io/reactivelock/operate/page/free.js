@@ -20,10 +20,10 @@ function plan({lock, hold, fence}) {
     : ['becomes free.'];
   const subject = lock.kind === 'lock' ? 'lock' : 'grant';
   const takeOver = [`The ${subject} is taken from `, holder(), ', which notices at its next renewal.'];
-  const wait = `Nothing is handed on until the lease would have ended, in about ${duration(hold.remaining)}.`;
+  const wait = `Nothing is handed on until the lease would have ended, within ${duration(hold.remaining)}.`;
   if (fence.state === 'found') {
-    return {steps: [['The fence is raised. The storage refuses every further write of ', holder(), ' under this name.'],
-      takeOver, ['The lock ', ...handOver]]};
+    const raise = ['The fence is raised. It refuses every further guarded write of ', holder(), ' under this name.'];
+    return {steps: [raise, takeOver, ['The lock ', ...handOver]]};
   }
   if (fence.state === 'unknown') {
     return {warning: 'The fence cannot be read. If the guard still fails, nothing is freed.',
@@ -47,7 +47,8 @@ async function confirmFreeing() {
   showFreeing();
   try {
     const reason = at('reason').value.trim();
-    const {status, body} = await post({kind: lock.kind, name: lock.name, holder: hold.holder, token: hold.token, reason});
+    const grant = {kind: lock.kind, name: lock.name, holder: hold.holder, token: hold.token};
+    const {status, body} = await post({...grant, reason});
     attempt.steps = body.steps ?? [];
     attempt.state = {200: 'done', 202: 'running'}[status] ?? 'failed';
     attempt.failure = `The revocation ${body.steps ? 'stopped' : 'failed'}: ${body.error ?? `status ${status}`}.`;
@@ -75,7 +76,8 @@ function outcome(grant) {
         : say('', 'The grant had ended already. No later holder was touched.');
     default:
       if (!grant) return say('good', 'Done. The old grant has ended.');
-      return say('', grant.revoked ? `The lease ends in ${duration(grant.remaining)}.` : 'The server is still at work.',
+      return say('',
+        grant.revoked ? `The lease ends within ${duration(grant.remaining)}.` : 'The server is still at work.',
         ' The revocation goes on if you close this page.');
   }
 }
@@ -103,7 +105,7 @@ function showFreeing() {
     : [planned.warning && make('p', 'callout warn', planned.warning),
       make('h3', '', 'This will happen, in order'), list(planned.steps),
       make('p', '', make('small', '', `Only the grant with token ${hold.token} is affected.`))]);
-  fill(at('free-operator'), 'is logged with your name, ', untrusted(overview.operator ?? ''));
+  fill(at('free-operator'), 'for the log, signed ', untrusted(overview.operator ?? ''));
   fill(at('free-result'), outcome(grant));
   fill(at('free-close'), state === 'asking' ? 'Cancel' : 'Close');
   fill(at('free-confirm'), state === 'failed' ? 'Repeat' : lock.kind === 'lock' ? 'Free the lock' : 'Free the permits');

@@ -28,8 +28,8 @@ function showFigures() {
     figure('Waiting', count(waiting), complete ? `for ${counted(awaited, 'lock')}` : pending, waiting ? 'warn' : ''),
     figure('Longest held', duration(longest),
       !complete ? pending : longest !== undefined ? 'the oldest grant' : held ? 'not recorded' : 'no lock is held'),
-    figure('Holders refused', events ? number(refused) : '–',
-      events ? `last hour; ${number(revoked)} revoked` : overview.hasNotes ? 'not known' : 'not recorded',
+    figure('Refused, last hour', events ? number(refused) : '–',
+      events ? `as reported; ${counted(revoked, 'revocation')}` : overview.hasNotes ? 'not known' : 'not recorded',
       refused ? 'stop' : ''));
   document.title = waiting ? `(${number(waiting)} waiting) Locks` : 'Locks';
 }
@@ -52,7 +52,7 @@ function noRowsReason() {
   if (!overview.rows || overview.figures.endedAgo === undefined) return 'Reading the store…';
   return overview.figures.held + overview.figures.waiting
     ? 'The locks of the last count are free again.'
-    : 'No lock is held or awaited.';
+    : 'No lock was held or awaited at the last count.';
 }
 
 function searchProgress() {

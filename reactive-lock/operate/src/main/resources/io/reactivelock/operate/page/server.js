@@ -46,7 +46,8 @@ async function exchange(address, options, cancel) {
 }
 
 async function read(query, cancel) {
-  const {status, body} = await exchange('?' + new URLSearchParams(query), {headers: headers('application/json')}, cancel);
+  const address = '?' + new URLSearchParams(query);
+  const {status, body} = await exchange(address, {headers: headers('application/json')}, cancel);
   if (status !== 200) throw new Error(body.error ?? `The server answered with status ${status}.`);
   return body;
 }

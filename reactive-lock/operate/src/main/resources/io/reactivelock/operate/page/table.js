@@ -25,12 +25,13 @@ function holderCell(lock) {
   if (lock.gone) return make('span', 'quiet', lock.gone);
   if (!hold) return make('span', 'quiet', 'No holder');
   if (lock.kind === 'permits') {
-    return [counted(lock.holders, 'holder'), make('small', '', `${number(lock.taken)} of ${number(lock.limit)} permits`)];
+    const taken = `${number(lock.taken)} of ${number(lock.limit)} permits`;
+    return [counted(lock.holders, 'holder'), make('small', '', taken)];
   }
   if (hold.revoked) return [make('span', 'warn', 'Revoked'), make('small', '', 'until the lease ends')];
   return hold.application === undefined
     ? ['Unnamed client', make('small', '', clientId(hold.holder))]
-    : [untrusted(hold.application), make('small', '', untrusted(hold.host), `, pid ${hold.pid}`)];
+    : [untrusted(hold.application), make('small', '', untrusted(hold.host), make('span', 'wide', `, pid ${hold.pid}`))];
 }
 
 function leaseCell(hold) {
@@ -41,8 +42,9 @@ function leaseCell(hold) {
 function rowOf(lock) {
   const hold = lock.gone ? undefined : lock.holds[0];
   const waited = lock.waiters[0]?.waitedFor;
+  const since = waited !== undefined && make('small', '', make('span', 'wide', 'for '), duration(waited));
   const queue = lock.waiting && !lock.gone
-    ? [make('b', 'warn', number(lock.waiting)), waited !== undefined && make('small', '', `for ${duration(waited)}`)]
+    ? [make('b', 'warn', number(lock.waiting)), since]
     : make('span', 'quiet', '–');
   const attributes = {tabindex: 0, class: lock.gone ? 'outdated' : '', 'aria-current': keyOf(lock) === chosen?.key};
   return make('tr', attributes,
@@ -77,7 +79,7 @@ function clearRows() {
   fill(at('rows'));
 }
 
-/** One search. It looks the text up as a full name, then lists the prefix in short requests, and keeps its rows live. */
+/** One search. It looks the text up as a full name, lists the prefix in short requests, and keeps its rows live. */
 class Search {
   found = new Map();
   state = 'running';
