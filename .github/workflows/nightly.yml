@@ -126,6 +126,9 @@ jobs:
       - run: echo "REACTIVELOCK_PGBOUNCER_EXECUTABLE=$(.ci/pgbouncer)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_DYNAMODB_EXECUTABLE=$(.ci/dynalite)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_AZURITE_EXECUTABLE=$(.ci/azurite)" >> "$GITHUB_ENV"
+      # the runner's image has Chrome and its driver; a missing driver fails here, and skips no test
+      - run: test -x "$CHROMEWEBDRIVER/chromedriver"
+      - run: echo "REACTIVELOCK_CHROMEDRIVER_EXECUTABLE=$CHROMEWEBDRIVER/chromedriver" >> "$GITHUB_ENV"
       - run: ${{ matrix.run }}
         shell: bash
       - if: always()

@@ -1,0 +1,189 @@
+package io.reactivelock.operate.page;
+
+import static io.reactivelock.operate.page.Patience.PATIENCE;
+import static io.reactivelock.operate.page.Patience.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Permits;
+import io.reactivelock.operate.LockOperations;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import reactor.test.scheduler.VirtualTimeScheduler;
+
+@DisplayName("The page's server")
+class LockPageServerTest {
+    private static final InetSocketAddress LOOPBACK = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    private static final String STREAM =
+            "GET /?updates=1 HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n";
+
+    private final InMemoryLockBackend backend = InMemoryLockBackend.create();
+    private final FencingToken grant = PageScene.hold(backend, "job", Permits.LOCK);
+    private final LockPage page = LockPage.create(LockOperations.create(backend), "memory");
+    private final List<Socket> sockets = new ArrayList<>();
+    private LockPageServer server;
+
+    @AfterEach
+    void close() throws IOException {
+        server.close();
+        closeSockets();
+    }
+
+    @Test
+    @DisplayName("is read-only on the loopback address by default")
+    void readOnly() throws IOException {
+        server = LockPageServer.start(page);
+        assertThat(InetAddress.getByName(server.uri().getHost()).isLoopbackAddress())
+                .isTrue();
+        assertThat(server.uri()).hasNoFragment();
+        assertThat(status(send("GET / HTTP/1.1\r\nHost: " + server.uri().getAuthority() + "\r\n\r\n")))
+                .isEqualTo(200);
+        assertThat(post("", PageScene.revocation("job", grant))).isEqualTo(403);
+    }
+
+    @Test
+    @DisplayName("revokes only with its own key")
+    void key() throws IOException {
+        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller");
+        String body = PageScene.revocation("job", grant);
+        try (LockPageServer other = LockPageServer.startRevoking(page, LOOPBACK, "m.keller")) {
+            assertThat(post(key(other), body)).isEqualTo(403);
+        }
+        assertThat(post("", body)).isEqualTo(403);
+        assertThat(post(key(server).substring(0, 31), body)).isEqualTo(403);
+        assertThat(backend.heldBy("job")).hasValue(grant.holder());
+
+        assertThat(post(key(server), body)).isEqualTo(202);
+    }
+
+    @Test
+    @DisplayName("refuses foreign host names, other paths and large bodies")
+    void refusals() throws IOException {
+        server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller");
+        for (String host : List.of("other.example", "localhost.other.example", "127.0.0.1.other.example:80", "")) {
+            assertThat(status(send("GET /?view=overview HTTP/1.1\r\nHost: " + host + "\r\n\r\n")))
+                    .as(host)
+                    .isEqualTo(403);
+        }
+        assertThat(status(send("GET /other HTTP/1.1\r\nHost: [::1]:80\r\n\r\n")))
+                .isEqualTo(404);
+        assertThat(status(send("HEAD / HTTP/1.1\r\nHost: localhost\r\n\r\n"))).isEqualTo(405);
+        assertThat(post(key(server), " ".repeat(PageRequest.MAX_BODY_BYTES + 1)))
+                .isEqualTo(413);
+    }
+
+    @Test
+    @DisplayName("limits its streams, serves other requests meanwhile, and frees the place of a closed stream")
+    void streams() throws IOException {
+        server = LockPageServer.start(page);
+        for (int i = 0; i < LockPageServer.MAX_STREAMS; i++) {
+            assertThat(status(send(STREAM))).isEqualTo(200);
+        }
+        assertThat(status(send(STREAM))).isEqualTo(503);
+        assertThat(status(send("GET /?view=overview HTTP/1.1\r\nHost: localhost\r\n\r\n")))
+                .isEqualTo(200);
+
+        closeSockets();
+        eventually(() -> assertThat(status(send(STREAM))).isEqualTo(200));
+    }
+
+    @Test
+    @DisplayName("ends a stream cleanly before the time of a request is over")
+    void endOfStream() throws IOException {
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        LockPage virtual = LockPage.create(LockOperations.create(backend).scheduler(time), "memory");
+        server = new LockPageServer(virtual, LOOPBACK, null, PATIENCE);
+        BufferedReader lines =
+                new BufferedReader(new InputStreamReader(send(STREAM).getInputStream(), UTF_8));
+        int events = 0;
+        for (String line = lines.readLine(); !line.equals("0"); line = lines.readLine()) {
+            if (line.startsWith("data:")) {
+                events++;
+                time.advanceTimeBy(Duration.ofMillis(events < 5 ? 200 : 1000));
+            }
+        }
+        assertThat(events).isEqualTo(30);
+    }
+
+    @Test
+    @DisplayName("drops a client that stalls in its request")
+    void stalledClient() throws IOException {
+        server = new LockPageServer(page, LOOPBACK, null, Duration.ofMillis(100));
+        Socket stalled = send("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n");
+        assertThat(stalled.getInputStream().read()).isEqualTo(-1);
+    }
+
+    @Test
+    @DisplayName("ends its streams and threads when it closes")
+    void noThreadLeft() throws IOException {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        server = LockPageServer.start(page);
+        Socket stream = send(STREAM);
+        assertThat(status(stream)).isEqualTo(200);
+        assertThat(threadsSince(before)).contains(Workers.NAME, "HTTP-Dispatcher");
+
+        server.close();
+
+        assertThat(new String(stream.getInputStream().readAllBytes(), UTF_8)).doesNotContain("error");
+        eventually(() -> assertThat(threadsSince(before)).isEmpty());
+    }
+
+    /** Returns the new workers, and the dispatcher and timers of the JDK's server. */
+    private static Stream<String> threadsSince(Set<Thread> before) {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> !before.contains(thread))
+                .map(Thread::getName)
+                .filter(name -> name.matches(Workers.NAME + "|HTTP-Dispatcher|server-timer.?|.*-timeout-task"));
+    }
+
+    private static String key(LockPageServer server) {
+        return server.uri().getFragment().substring("key=".length());
+    }
+
+    private int post(String key, String body) {
+        return status(send("POST /?revoke=1 HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                + LockPageServer.KEY_HEADER + ": " + key + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body));
+    }
+
+    private Socket send(String request) {
+        try {
+            Socket socket = new Socket(LOOPBACK.getAddress(), server.uri().getPort());
+            sockets.add(socket);
+            socket.setSoTimeout((int) PATIENCE.toMillis());
+            socket.getOutputStream().write(request.getBytes(UTF_8));
+            return socket;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static int status(Socket socket) {
+        try {
+            String line = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8)).readLine();
+            return Integer.parseInt(line.split(" ", -1)[1]);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void closeSockets() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+    }
+}
