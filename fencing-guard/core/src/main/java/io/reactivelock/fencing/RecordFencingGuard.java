@@ -1,6 +1,7 @@
 package io.reactivelock.fencing;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import java.util.Objects;
@@ -14,6 +15,12 @@ import reactor.core.publisher.Mono;
  * and needs a holder that has advanced. Subclasses implement that step.
  */
 public abstract class RecordFencingGuard implements FencingGuard {
+    /**
+     * The stored form of {@link #NOBODY}. It is shorter than any presented holder, so even a token with a zero holder
+     * differs from it. Released Redis guards require hexadecimal digits.
+     */
+    private static final String FENCED_OFF = "0";
+
     private final FencingGuardOptions options;
     private final GuardObservation observation;
 
@@ -32,14 +39,15 @@ public abstract class RecordFencingGuard implements FencingGuard {
      * The fence of a record.
      *
      * @param token the highest value that was accepted
-     * @param holder the holder of that token, in the format of {@code Holder.toString}
+     * @param holder the holder of that token, in the format of {@code Holder.toString}, or a mark of {@code fenceOff}
      */
     protected record StoredFence(long token, String holder) {
         /**
          * Rejects a null holder.
          *
          * @param token the highest value that was accepted
-         * @param holder the holder of that token, in the format of {@code Holder.toString}
+         * @param holder the holder of that token, in the format of {@code Holder.toString}, or a mark of {@code
+         *     fenceOff}
          */
         public StoredFence {
             Objects.requireNonNull(holder, "holder");
@@ -47,6 +55,10 @@ public abstract class RecordFencingGuard implements FencingGuard {
 
         boolean isOf(FencingToken other) {
             return token == other.value() && holder.equals(other.holder().toString());
+        }
+
+        FencingToken asToken() {
+            return new FencingToken(token, holder.equals(FENCED_OFF) ? NOBODY : Holder.parse(holder));
         }
     }
 
@@ -80,6 +92,18 @@ public abstract class RecordFencingGuard implements FencingGuard {
     protected abstract Mono<Void> raise(String resource, FencingToken token);
 
     /**
+     * Atomically replaces the fence, if the record has a fence with a lower or the same token. It creates no record and
+     * no fence. {@link #fenceOff} needs this step, and fails as permanent unless a subclass overrides it.
+     *
+     * @param resource the name of the record
+     * @param fence the new fence; store its holder unchanged
+     * @return completion, or {@link #refused}
+     */
+    protected Mono<Void> replaceFence(String resource, StoredFence fence) {
+        return FencingGuard.super.fenceOff(resource, fence.token).then();
+    }
+
+    /**
      * Reads the latest fence of a record.
      *
      * @param resource the name of the record
@@ -111,6 +135,44 @@ public abstract class RecordFencingGuard implements FencingGuard {
         });
     }
 
+    @Override
+    public Mono<Boolean> fenceOff(String resource, long upTo) {
+        require(resource);
+        if (upTo <= 0) {
+            throw new IllegalArgumentException("upTo must be positive, but was " + upTo);
+        }
+        return Mono.defer(() -> replaceFence(resource, new StoredFence(upTo, FENCED_OFF)))
+                .thenReturn(true)
+                .onErrorResume(FenceDiffers.class, refused -> hasHigherFence(resource, upTo))
+                .onErrorMap(e -> failure("fenceOff", resource, e))
+                .doOnError(observation::ended)
+                .onErrorStop(); // G11
+    }
+
+    /** Explains a refused replacement. A fence that is not higher was created after the refusal. */
+    private Mono<Boolean> hasHigherFence(String resource, long upTo) {
+        return read(resource)
+                .flatMap(fence -> fence.token > upTo ? Mono.just(true) : Mono.error(changed("fenceOff", resource)))
+                .defaultIfEmpty(false);
+    }
+
+    @Override
+    public Mono<FencingToken> highestToken(String resource) {
+        require(resource);
+        return Mono.defer(() -> read(resource))
+                .onErrorMap(e -> withoutEffect(failure("highestToken", resource, e)))
+                .map(StoredFence::asToken)
+                .doOnError(observation::ended)
+                .onErrorStop(); // G11
+    }
+
+    /** A read changes nothing, so its lost reply leaves no outcome unknown. */
+    private static Throwable withoutEffect(Throwable failure) {
+        return failure instanceof FencingGuardException own && own.isOutcomeUnknown()
+                ? new FencingGuardException(Kind.TRANSIENT, String.valueOf(own.getMessage()), own.getCause())
+                : failure;
+    }
+
     /**
      * Sends a write that the store applies only if the fence has exactly this token and holder.
      *
@@ -138,10 +200,14 @@ public abstract class RecordFencingGuard implements FencingGuard {
     }
 
     private static void require(String resource, FencingToken token) {
+        require(resource);
+        token.requireFor(resource);
+    }
+
+    private static void require(String resource) {
         if (resource.isEmpty()) {
             throw new IllegalArgumentException("resource must not be empty");
         }
-        token.requireFor(resource);
     }
 
     private <T> Mono<T> explained(String what, String resource, FencingToken token, Mono<T> step) {
@@ -165,16 +231,20 @@ public abstract class RecordFencingGuard implements FencingGuard {
             return new StaleTokenException(resource, token.value(), fence.token, null);
         }
         return fence.isOf(token) || what.equals("advance")
-                ? new FencingGuardException(
-                        Kind.TRANSIENT,
-                        what + " of '" + FencingGuardException.excerpt(resource)
-                                + "': the record was changed concurrently; try again",
-                        null)
+                ? changed(what, resource)
                 : new FencingGuardException(
                         Kind.PERMANENT,
                         what + " of '" + FencingGuardException.excerpt(resource) + "': token " + token.value()
                                 + " was not advanced; the highest is " + fence.token,
                         null);
+    }
+
+    private static FencingGuardException changed(String what, String resource) {
+        return new FencingGuardException(
+                Kind.TRANSIENT,
+                what + " of '" + FencingGuardException.excerpt(resource)
+                        + "': the record was changed concurrently; try again",
+                null);
     }
 
     private Throwable failure(String what, String resource, Throwable e) {

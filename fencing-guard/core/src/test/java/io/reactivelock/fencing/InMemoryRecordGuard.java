@@ -42,6 +42,18 @@ final class InMemoryRecordGuard extends RecordFencingGuard {
     }
 
     @Override
+    protected Mono<Void> replaceFence(String resource, StoredFence fence) {
+        return network.apply(Mono.defer(() -> {
+            StoredFence stored = fences.get(resource);
+            if (stored == null || stored.token() > fence.token()) {
+                return refused();
+            }
+            fences.put(resource, fence);
+            return Mono.empty();
+        }));
+    }
+
+    @Override
     protected Mono<StoredFence> read(String resource) {
         return Mono.fromSupplier(() -> fences.get(resource));
     }

@@ -189,6 +189,82 @@ class RecordFencingGuardTest {
                 .isInstanceOf(StaleTokenException.class);
     }
 
+    @Test
+    void fenceOffTellsAMissingAHigherAndAReplacedFence() { // O4
+        assertThat(guard.fenceOff("a", 5).block(Duration.ZERO)).isFalse();
+        FencingToken token = token(6);
+        await(guard.advance("a", token));
+
+        assertThat(guard.fenceOff("a", 5).block(Duration.ZERO)).isTrue();
+        assertThat(guard.highestToken("a").block(Duration.ZERO)).isEqualTo(token);
+        assertThat(guard.fenceOff("a", 6).block(Duration.ZERO)).isTrue();
+        assertThat(guard.highestToken("a").block(Duration.ZERO)).isEqualTo(new FencingToken(6, FencingGuard.NOBODY));
+    }
+
+    @Test
+    void fenceOffFailsIfTheFirstAdvanceOvertakesIt() { // O4
+        guard.network = replacement -> {
+            guard.network = write -> write;
+            return replacement.onErrorResume(
+                    refusal -> guard.advance("a", token(5)).then(Mono.error(refusal)));
+        };
+
+        assertFails(
+                guard.fenceOff("a", 5),
+                Kind.TRANSIENT,
+                "fenceOff of 'a': the record was changed concurrently; try again");
+    }
+
+    @Test
+    void lostReplyOfFenceOffIsUnknownEvenUnderOnErrorContinue() { // O4, G11
+        guard.network = write -> Flux.just("request")
+                .hide()
+                .concatMap(request -> Mono.error(new IOException("reset")))
+                .then();
+
+        assertFails(
+                guard.fenceOff("a", 5).onErrorContinue((e, value) -> {}),
+                Kind.UNKNOWN,
+                "fenceOff of 'a' failed: reset");
+        assertThat(events).containsExactly("failed UNKNOWN");
+    }
+
+    @Test
+    void operatorCallsRejectBadArgumentsAtOnce() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> guard.fenceOff("a", 0))
+                .withMessage("upTo must be positive, but was 0");
+        assertThatIllegalArgumentException().isThrownBy(() -> guard.fenceOff("", 1));
+        assertThatIllegalArgumentException().isThrownBy(() -> guard.highestToken(""));
+    }
+
+    @Test
+    void subclassWithOnlyTheAbstractMethodsCannotFenceOff() {
+        RecordFencingGuard unreachable = new RecordFencingGuard(guard.options()) {
+            @Override
+            protected Mono<Void> raise(String resource, FencingToken token) {
+                return Mono.error(new IOException("reset"));
+            }
+
+            @Override
+            protected Mono<StoredFence> read(String resource) {
+                return Mono.error(new IOException("reset"));
+            }
+
+            @Override
+            protected Kind kind(Throwable failure) {
+                return Kind.UNKNOWN;
+            }
+        };
+
+        assertFails(
+                unreachable.fenceOff("a", 5),
+                Kind.PERMANENT,
+                unreachable.getClass().getName() + " does not implement fenceOff");
+        assertFails(unreachable.highestToken("a"), Kind.TRANSIENT, "highestToken of 'a' failed: reset");
+        assertThat(events).containsExactly("failed PERMANENT", "failed TRANSIENT");
+    }
+
     private void assertFails(Mono<?> call, Kind kind, String message) {
         assertThatThrownBy(() -> await(call))
                 .hasMessage(message)

@@ -10,6 +10,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
@@ -120,6 +121,48 @@ public interface RecordGuardContract {
         assertPermanent(write(resource, token(8), "two"));
         assertStale(write(resource, token(7), "two"), 7);
         assertThat(value(resource)).isEqualTo("one");
+    }
+
+    @Test
+    @DisplayName("O4: after fenceOff, no token up to the value passes, and the successor does")
+    default void fencesOff() {
+        String resource = newResource();
+        FencingToken holder = token(9_007_199_254_740_992L);
+        await(guard().advance(resource, holder).then(write(resource, holder, "one")));
+        for (long upTo : new long[] {holder.value(), holder.value(), holder.value() + 1}) {
+            assertThat(guard().fenceOff(resource, upTo).block(PATIENCE)).isTrue();
+            FencingToken fence = new FencingToken(upTo, FencingGuard.NOBODY);
+            assertThat(guard().highestToken(resource).block(PATIENCE)).isEqualTo(fence);
+            for (FencingToken late : List.of(holder, new FencingToken(upTo, holder.holder()), fence)) {
+                assertStale(guard().advance(resource, late), upTo);
+                assertStale(write(resource, late, "two"), upTo);
+            }
+        }
+        assertThat(value(resource)).isEqualTo("one");
+        FencingToken successor = token(holder.value() + 2);
+        await(guard().advance(resource, successor).then(write(resource, successor, "three")));
+        assertThat(value(resource)).isEqualTo("three");
+    }
+
+    @Test
+    @DisplayName("O4: fenceOff keeps a higher fence and its holder")
+    default void keepsAHigherFence() {
+        String resource = newResource();
+        FencingToken later = token(10);
+        await(guard().advance(resource, later));
+        assertThat(guard().fenceOff(resource, 9).block(PATIENCE)).isTrue();
+        assertThat(guard().highestToken(resource).block(PATIENCE)).isEqualTo(later);
+    }
+
+    @Test
+    @DisplayName("O4: fenceOff adds no fence to a missing or an unguarded record")
+    default void addsNoFence() {
+        String unguarded = newResource();
+        await(overwrite(unguarded, "one"));
+        for (String resource : List.of(newResource(), unguarded)) {
+            assertThat(guard().fenceOff(resource, 9).block(PATIENCE)).isFalse();
+            assertThat(guard().highestToken(resource).blockOptional(PATIENCE)).isEmpty();
+        }
     }
 
     private void assertPermanent(Mono<Void> call) {

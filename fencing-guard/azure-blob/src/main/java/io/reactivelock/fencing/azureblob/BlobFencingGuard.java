@@ -129,16 +129,32 @@ public final class BlobFencingGuard extends RecordFencingGuard {
                     StoredFence fence = fence(found);
                     boolean passes = fence == null || fence.token() < token.value() || isOf(found, token);
                     return passes
-                            ? blob.setMetadataWithResponse(with(found.getMetadata(), token), ifStill(found))
+                            ? blob.setMetadataWithResponse(with(found.getMetadata(), fence(token)), ifStill(found))
                                     .then()
                             : refused();
                 })
                 .onErrorResume(
                         e -> has(e, NOT_FOUND),
                         e -> blob.uploadWithResponse(new BlobParallelUploadOptions(BinaryData.fromBytes(new byte[0]))
-                                        .setMetadata(with(Map.of(), token))
+                                        .setMetadata(with(Map.of(), fence(token)))
                                         .setRequestConditions(new BlobRequestConditions().setIfNoneMatch("*")))
                                 .then())
+                .contextWrite(REPLY_TIMEOUT));
+    }
+
+    /** New metadata change the blob's ETag, so an upload in flight fails too. */
+    @Override
+    protected Mono<Void> replaceFence(String name, StoredFence fence) {
+        BlobAsyncClient blob = container.getBlobAsyncClient(name);
+        return untilUnchanged(blob.getProperties()
+                .flatMap(found -> {
+                    StoredFence stored = fence(found);
+                    return stored != null && stored.token() <= fence.token()
+                            ? blob.setMetadataWithResponse(with(found.getMetadata(), fence), ifStill(found))
+                                    .then()
+                            : refused();
+                })
+                .onErrorResume(e -> has(e, NOT_FOUND), e -> refused())
                 .contextWrite(REPLY_TIMEOUT));
     }
 
@@ -198,11 +214,15 @@ public final class BlobFencingGuard extends RecordFencingGuard {
         return new BlobRequestConditions().setIfMatch(found.getETag());
     }
 
-    private static Map<String, String> with(Map<String, String> metadata, FencingToken token) {
+    private static Map<String, String> with(Map<String, String> metadata, StoredFence fence) {
         Map<String, String> fenced = new HashMap<>(metadata);
-        fenced.put(FENCE, String.valueOf(token.value()));
-        fenced.put(HOLDER, token.holder().toString());
+        fenced.put(FENCE, String.valueOf(fence.token()));
+        fenced.put(HOLDER, fence.holder());
         return fenced;
+    }
+
+    private static StoredFence fence(FencingToken token) {
+        return new StoredFence(token.value(), token.holder().toString());
     }
 
     private static @Nullable StoredFence fence(BlobProperties found) {
@@ -212,7 +232,7 @@ public final class BlobFencingGuard extends RecordFencingGuard {
     }
 
     private static boolean isOf(BlobProperties found, FencingToken token) {
-        return new StoredFence(token.value(), token.holder().toString()).equals(fence(found));
+        return fence(token).equals(fence(found));
     }
 
     private static boolean has(Throwable failure, int status) {

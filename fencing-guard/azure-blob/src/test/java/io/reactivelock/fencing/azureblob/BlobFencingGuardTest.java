@@ -69,7 +69,10 @@ class BlobFencingGuardTest implements RecordGuardContract {
                 .retryWhen(Retry.indefinitely()
                         .filter(error ->
                                 error instanceof BlobStorageException changed && changed.getStatusCode() == CHANGED))
-                .then();
+                .then()
+                .onErrorResume(
+                        error -> error instanceof BlobStorageException missing && missing.getStatusCode() == 404,
+                        error -> blob.upload(BinaryData.fromString(value)).then());
     }
 
     /** An empty blob has a fence, and no value yet. */

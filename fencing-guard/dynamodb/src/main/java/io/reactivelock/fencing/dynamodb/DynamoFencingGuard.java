@@ -110,7 +110,7 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
      * @return a Mono that completes when the item is written
      */
     public Mono<Void> update(String resource, FencingToken token, UnaryOperator<UpdateItemRequest.Builder> update) {
-        return guarded(resource, token, Mono.defer(() -> send(resource, token, update, HAS_FENCE)));
+        return guarded(resource, token, Mono.defer(() -> send(resource, fence(token), update, HAS_FENCE)));
     }
 
     /**
@@ -125,19 +125,29 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
 
     @Override
     protected Mono<Void> raise(String resource, FencingToken token) {
+        return store(resource, fence(token), "attribute_not_exists(fence) OR fence < :fence OR " + HAS_FENCE);
+    }
+
+    /** A comparison with a missing attribute is false, so the update creates no item. */
+    @Override
+    protected Mono<Void> replaceFence(String resource, StoredFence fence) {
+        return store(resource, fence, "fence <= :fence");
+    }
+
+    private Mono<Void> store(String resource, StoredFence fence, String condition) {
         return send(
                 resource,
-                token,
+                fence,
                 update -> update.updateExpression("SET fence = :fence, fence_holder = :fence_holder"),
-                "attribute_not_exists(fence) OR fence < :fence OR " + HAS_FENCE);
+                condition);
     }
 
     private Mono<Void> send(
-            String resource, FencingToken token, UnaryOperator<UpdateItemRequest.Builder> update, String condition) {
+            String resource, StoredFence fence, UnaryOperator<UpdateItemRequest.Builder> update, String condition) {
         UpdateItemRequest wanted = update.apply(UpdateItemRequest.builder()).build();
         Map<String, AttributeValue> values = new HashMap<>(wanted.expressionAttributeValues());
-        values.put(":fence", AttributeValue.fromN(String.valueOf(token.value())));
-        values.put(":fence_holder", AttributeValue.fromS(token.holder().toString()));
+        values.put(":fence", AttributeValue.fromN(String.valueOf(fence.token())));
+        values.put(":fence_holder", AttributeValue.fromS(fence.holder()));
         UpdateItemRequest fenced = wanted.toBuilder()
                 .tableName(table)
                 .key(Map.of(key, AttributeValue.fromS(resource)))
@@ -163,6 +173,10 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
         return clientHasTimeout || request.apiCallTimeout().isPresent()
                 ? request
                 : request.toBuilder().apiCallTimeout(CALL_TIMEOUT).build();
+    }
+
+    private static StoredFence fence(FencingToken token) {
+        return new StoredFence(token.value(), token.holder().toString());
     }
 
     private static @Nullable StoredFence fence(Map<String, AttributeValue> item) {

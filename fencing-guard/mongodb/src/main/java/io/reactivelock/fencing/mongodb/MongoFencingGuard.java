@@ -3,6 +3,7 @@ package io.reactivelock.fencing.mongodb;
 import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
 import static com.mongodb.client.model.Filters.lt;
+import static com.mongodb.client.model.Filters.lte;
 import static com.mongodb.client.model.Filters.or;
 import static com.mongodb.client.model.Updates.combine;
 import static com.mongodb.client.model.Updates.set;
@@ -20,6 +21,7 @@ import com.mongodb.ReadPreference;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.UpdateOptions;
+import com.mongodb.client.result.UpdateResult;
 import com.mongodb.reactivestreams.client.MongoCollection;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -128,20 +130,31 @@ public final class MongoFencingGuard extends RecordFencingGuard {
     protected Mono<Void> raise(String id, FencingToken token) {
         Bson lower =
                 or(eq(FENCE, null), lt(FENCE, token.value()), and(eq(FENCE, token.value()), eq(HOLDER, holder(token))));
-        return Mono.defer(() -> Mono.from(collection.updateOne(
+        return store(
                         and(eq(ID, id), lower),
-                        combine(set(FENCE, token.value()), set(HOLDER, holder(token))),
-                        new UpdateOptions().upsert(true))))
-                // an advance is idempotent, so it can be repeated even with retryWrites=false
-                .retryWhen(Retry.max(ADVANCE_RETRIES)
-                        .filter(MongoFencingGuard::wasInterrupted)
-                        .onRetryExhaustedThrow((retry, last) -> last.failure()))
+                        new StoredFence(token.value(), holder(token)),
+                        new UpdateOptions().upsert(true))
                 .onErrorResume(
                         MongoException.class,
                         e -> ErrorCategory.fromErrorCode(e.getCode()) == ErrorCategory.DUPLICATE_KEY
                                 ? refused()
                                 : Mono.error(e))
                 .then();
+    }
+
+    @Override
+    protected Mono<Void> replaceFence(String id, StoredFence fence) {
+        return store(and(eq(ID, id), lte(FENCE, fence.token())), fence, new UpdateOptions())
+                .flatMap(result -> result.getMatchedCount() == 0 ? refused() : Mono.empty());
+    }
+
+    /** Storing a fence is idempotent, so it can be repeated even with {@code retryWrites=false}. */
+    private Mono<UpdateResult> store(Bson filter, StoredFence fence, UpdateOptions options) {
+        Bson update = combine(set(FENCE, fence.token()), set(HOLDER, fence.holder()));
+        return Mono.defer(() -> Mono.from(collection.updateOne(filter, update, options)))
+                .retryWhen(Retry.max(ADVANCE_RETRIES)
+                        .filter(MongoFencingGuard::wasInterrupted)
+                        .onRetryExhaustedThrow((retry, last) -> last.failure()));
     }
 
     @Override

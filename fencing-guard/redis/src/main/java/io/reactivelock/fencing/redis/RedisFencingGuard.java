@@ -39,16 +39,27 @@ public final class RedisFencingGuard extends RecordFencingGuard {
     private static final Pattern TRANSIENT = Pattern.compile(
             "(?:ERR .*@user_script: ?\\d+: -)?(?:READONLY|LOADING|BUSY|MASTERDOWN|NOREPLICAS|MISCONF|OOM|CLUSTERDOWN|TRYAGAIN) ");
 
-    /** Compares tokens as strings of digits, because Lua numbers are not exact above 2^53. */
-    private static final String ADVANCE = """
+    /** Refuses a token below the fence. Compares strings of digits, because Lua numbers are not exact above 2^53. */
+    private static final String COMPARE = """
             local fence, token, holder = redis.call('GET', KEYS[1]), ARGV[1], ARGV[2]
-            if fence then
-              local last, owner = string.match(fence, '^(%d+) (%x+)$')
-              if not last then
-                return redis.error_reply('FOREIGNKEY the fence key holds a foreign value')
-              elseif #token < #last or #token == #last and token < last or token == last and holder ~= owner then
-                return redis.error_reply('FENCED the token is stale')
-              end
+            local last, owner = string.match(fence or '', '^(%d+) (%x+)$')
+            if fence and not last then
+              return redis.error_reply('FOREIGNKEY the fence key holds a foreign value')
+            elseif fence and (#token < #last or #token == #last and token < last) then
+              return redis.error_reply('FENCED the token is stale')
+            end
+            """;
+
+    private static final String ADVANCE = COMPARE + """
+            if token == last and holder ~= owner then
+              return redis.error_reply('FENCED the token is stale')
+            end
+            redis.call('SET', KEYS[1], token .. ' ' .. holder)
+            """;
+
+    private static final String REPLACE = COMPARE + """
+            if not fence then
+              return redis.error_reply('FENCED the key has no fence')
             end
             redis.call('SET', KEYS[1], token .. ' ' .. holder)
             """;
@@ -139,12 +150,17 @@ public final class RedisFencingGuard extends RecordFencingGuard {
 
     @Override
     protected Mono<Void> raise(String key, FencingToken token) {
+        return store(ADVANCE, key, token.value(), token.holder().toString());
+    }
+
+    @Override
+    protected Mono<Void> replaceFence(String key, StoredFence fence) {
+        return store(REPLACE, key, fence.token(), fence.holder());
+    }
+
+    private Mono<Void> store(String script, String key, long token, String holder) {
         return commands.eval(
-                        ADVANCE,
-                        ScriptOutputType.STATUS,
-                        new String[] {fenceKey(key)},
-                        String.valueOf(token.value()),
-                        token.holder().toString())
+                        script, ScriptOutputType.STATUS, new String[] {fenceKey(key)}, String.valueOf(token), holder)
                 .onErrorResume(RedisFencingGuard::isRefusal, e -> refused())
                 .then();
     }

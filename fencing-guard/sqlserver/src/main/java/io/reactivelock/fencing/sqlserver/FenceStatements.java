@@ -23,6 +23,13 @@ final class FenceStatements {
             WHERE resource = @resource AND (token < @token OR token = @token AND holder = @holder)
             """;
 
+    static final String REPLACE = """
+            UPDATE fencing_guard WITH (UPDLOCK, ROWLOCK)
+            SET token = @token, holder = @holder
+            OUTPUT inserted.token
+            WHERE resource = @resource AND token <= @token
+            """;
+
     static final String BEGIN = """
             INSERT INTO fencing_guard (resource, token, holder)
             OUTPUT inserted.token

@@ -137,14 +137,25 @@ public final class SqlServerFencingGuard extends RecordFencingGuard {
     }
 
     @Override
+    protected Mono<Void> replaceFence(String resource, StoredFence fence) {
+        requireKey(resource);
+        return connections
+                .send(FenceStatements.REPLACE, statement -> bind(statement, resource, fence), row -> true)
+                .switchIfEmpty(refused())
+                .then();
+    }
+
+    /** The column pads the short holder of a fenced-off row with spaces. */
+    @Override
     protected Mono<StoredFence> read(String resource) {
+        requireKey(resource);
         return connections
                 .send(
                         FenceStatements.READ,
                         statement -> statement.bind("resource", resource.getBytes(UTF_8)),
                         row -> new StoredFence(
                                 Objects.requireNonNull(row.get(0, Long.class)),
-                                Objects.requireNonNull(row.get(1, String.class))))
+                                Objects.requireNonNull(row.get(1, String.class)).stripTrailing()))
                 .next();
     }
 
@@ -162,10 +173,17 @@ public final class SqlServerFencingGuard extends RecordFencingGuard {
     }
 
     private static Statement bind(Statement statement, String resource, FencingToken token) {
+        return bind(
+                statement,
+                resource,
+                new StoredFence(token.value(), token.holder().toString()));
+    }
+
+    private static Statement bind(Statement statement, String resource, StoredFence fence) {
         return statement
                 .bind("resource", resource.getBytes(UTF_8))
-                .bind("token", token.value())
-                .bind("holder", token.holder().toString());
+                .bind("token", fence.token())
+                .bind("holder", fence.holder());
     }
 
     @Override

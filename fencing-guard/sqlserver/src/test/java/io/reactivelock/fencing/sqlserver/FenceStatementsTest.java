@@ -13,8 +13,12 @@ class FenceStatementsTest {
     @Test
     @DisplayName("A parser reads each statement, but for the table hints, of which it knows none")
     void isRead() {
-        for (String sql :
-                List.of(FenceStatements.RAISE, FenceStatements.BEGIN, FenceStatements.READ, FenceStatements.CHECK)) {
+        for (String sql : List.of(
+                FenceStatements.RAISE,
+                FenceStatements.REPLACE,
+                FenceStatements.BEGIN,
+                FenceStatements.READ,
+                FenceStatements.CHECK)) {
             assertThat(sql).contains("@resource");
             assertThatCode(() -> CCJSqlParserUtil.parse(sql.replaceAll(" WITH \\((UPDLOCK|ROWLOCK|, )+\\)", "")))
                     .as(sql)

@@ -12,6 +12,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Result;
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
@@ -133,11 +134,29 @@ class SqlServerGuardRepliesTest {
     }
 
     @Test
+    @DisplayName("O4: fences off by an update alone, and reads the padded holder")
+    void fencesOff() {
+        assertThat(guard.fenceOff("item", 7).block(PATIENCE)).isTrue();
+        assertThat(sent).singleElement().asString().endsWith(FenceStatements.REPLACE);
+
+        script = exchange -> {};
+        assertThat(guard.fenceOff("item", 7).block(PATIENCE)).isFalse();
+        assertThat(sent).noneMatch(sql -> sql.contains("INSERT"));
+
+        script = exchange -> exchange.row(7L, "%-32s".formatted("0"));
+        assertThat(guard.highestToken("item").block(PATIENCE)).isEqualTo(new FencingToken(7, FencingGuard.NOBODY));
+    }
+
+    @Test
     @DisplayName("refuses a resource that has no key of its own")
     void refusesAmbiguousResources() {
         String longest = "\u00e9".repeat(256);
         for (String resource : List.of("item\0", "item\ud800", longest + "x")) {
             assertThatThrownBy(() -> guard.advance(resource, token).block(PATIENCE))
+                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> guard.fenceOff(resource, 7).block(PATIENCE))
+                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> guard.highestToken(resource).block(PATIENCE))
                     .isInstanceOf(IllegalArgumentException.class);
             assertThatThrownBy(() -> guard.write(resource, token, SqlServerGuardRepliesTest::sell)
                             .block(PATIENCE))
