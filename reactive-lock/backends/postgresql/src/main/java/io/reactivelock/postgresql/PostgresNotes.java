@@ -10,8 +10,20 @@ import reactor.core.publisher.Mono;
 
 /** Stores notes in a separate table, so that a lock without a note has no overhead. */
 final class PostgresNotes implements LockNotes {
-    private static final String WRITE =
-            "SELECT reactive_lock_write_note($1::pg_catalog.text, $2, $3::pg_catalog.text, $4)";
+    /**
+     * Also deletes the expired notes among the next four names. Each start of a client adds a note with a random name,
+     * so the table stays small without {@code clean}. The deletion runs last and skips locked rows, and so cannot
+     * deadlock.
+     */
+    private static final String WRITE = """
+            WITH swept AS (DELETE FROM reactive_lock_note WHERE name OPERATOR(pg_catalog.=) ANY (ARRAY(
+                SELECT name FROM reactive_lock_note WHERE name OPERATOR(pg_catalog.=) ANY (ARRAY(
+                    SELECT name FROM reactive_lock_note WHERE name OPERATOR(pg_catalog.>) (SELECT $1::pg_catalog.text)
+                    ORDER BY name LIMIT 4))
+                AND kept_until OPERATOR(pg_catalog.<) pg_catalog.clock_timestamp() FOR UPDATE SKIP LOCKED)))
+            SELECT reactive_lock_write_note($1::pg_catalog.text, $2, $3::pg_catalog.text, $4)
+            """;
+
     private static final String READ = "SELECT * FROM reactive_lock_read_note($1::pg_catalog.text)";
 
     private final PostgresConnections connections;

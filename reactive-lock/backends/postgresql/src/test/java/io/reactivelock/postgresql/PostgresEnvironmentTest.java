@@ -323,6 +323,21 @@ class PostgresEnvironmentTest {
         assertThat(PostgresFixture.token(fixture.tryAcquire("old", holder()))).isGreaterThan(last);
     }
 
+    @Test
+    @DisplayName("O7: a new note deletes its expired neighbours, and clean deletes the other expired notes")
+    void expiredNotes() {
+        String names = "SELECT string_agg(name, ' ' ORDER BY name) FROM reactive_lock_note";
+        fixture.execute("INSERT INTO reactive_lock_note SELECT name, 1, now(),"
+                + " now() + CASE name WHEN 'd' THEN interval '1 hour' ELSE interval '-1 hour' END, ''"
+                + " FROM unnest('{a,c,d,e,f,g}'::text[]) AS name");
+
+        get(fixture.backend.notes().orElseThrow().write("b", 1, "me", Duration.ofHours(1)));
+        assertThat(fixture.query(names)).isEqualTo("a b d g");
+
+        get(fixture.backend.clean(Duration.ofMinutes(10)));
+        assertThat(fixture.query(names)).isEqualTo("b d");
+    }
+
     private PostgresLockBackend with(Map<String, String> settings) {
         ConnectionFactory factory =
                 fixture.factory(POSTGRES.server().host(), POSTGRES.server().port(), Map.of("options", settings));
