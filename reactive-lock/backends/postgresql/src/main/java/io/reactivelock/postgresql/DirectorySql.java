@@ -6,7 +6,7 @@ import io.reactivelock.spi.ListedLock;
  * The statements of a directory, for locks or for permits. They use only tables and functions that every release has
  * installed, and qualify all other names, as {@link LockCalls} explains.
  *
- * <p>Both reads emit the columns of {@link #RESULT}. Both writes take the name, the stand-in, the highest token and a
+ * <p>Both reads end with {@link #RESULT}. Both writes take the name, the stand-in, the highest token and a
  * lock timeout.
  *
  * @param inspect reads the name $1
@@ -58,7 +58,10 @@ record DirectorySql(String inspect, String list, String revoke, String release) 
                 JOIN reactive_lock_permit AS permit ON permit.name OPERATOR(pg_catalog.=) used.name),
             """;
 
-    /** Emits the live holds and first waiters, or one row without a name. Times are in microseconds. */
+    /**
+     * Emits one row for {@link DirectoryReply}, with a text for each live hold and for the first waiters. A row for
+     * each would keep the driver's thread busy much longer. Times are in microseconds, and a null is an empty field.
+     */
     private static final String RESULT = """
             clock AS (SELECT pg_catalog.clock_timestamp() AS now),
             live AS (
@@ -66,11 +69,12 @@ record DirectorySql(String inspect, String list, String revoke, String release) 
                 FROM entry WHERE ends OPERATOR(pg_catalog.>) (SELECT now FROM clock)
                 WINDOW queue AS (PARTITION BY name, token IS NULL ORDER BY place
                     ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING))
-            SELECT pg_catalog.current_setting('transaction_read_only')::pg_catalog.bool, %s,
-                name, capacity, holder, permits, token, tokens, waiting, reactive_lock_micros(now),
-                CASE WHEN pg_catalog.isfinite(ends) THEN reactive_lock_micros(ends) END
-            FROM clock LEFT JOIN live ON token IS NOT NULL OR position OPERATOR(pg_catalog.<=) %d
-            ORDER BY name, token, place
+            SELECT pg_catalog.current_setting('transaction_read_only')::pg_catalog.bool, %s, reactive_lock_micros(now),
+                ARRAY(SELECT pg_catalog.format('%%s %%s %%s %%s %%s %%s %%s %%s',
+                        CASE WHEN pg_catalog.isfinite(ends) THEN reactive_lock_micros(ends) END,
+                        capacity, holder, permits, token, tokens, waiting, name)
+                    FROM live WHERE token IS NOT NULL OR position OPERATOR(pg_catalog.<=) %d ORDER BY name, token, place)
+            FROM clock
             """;
 
     /** Bounds the wait for a row that an open transaction has locked. The setting ends with the statement's commit. */

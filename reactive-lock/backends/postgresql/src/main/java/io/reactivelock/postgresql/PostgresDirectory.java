@@ -1,21 +1,13 @@
 package io.reactivelock.postgresql;
 
 import io.reactivelock.LockBackendException;
-import io.reactivelock.postgresql.DirectoryRow.Awaited;
-import io.reactivelock.postgresql.DirectoryRow.Endless;
-import io.reactivelock.postgresql.DirectoryRow.Entry;
-import io.reactivelock.postgresql.DirectoryRow.Held;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
-import io.reactivelock.spi.ListedWaiter;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -42,10 +34,11 @@ final class PostgresDirectory implements LockDirectory, LockListing {
     @Override
     public Mono<ListedLock> inspect(String name) {
         return connections
-                .onPool(new SqlCall<>(name, sql.inspect(), List.of(name), DirectoryRow::of))
-                .flatMap(rows -> rows.stream().anyMatch(row -> row.entry() instanceof Endless)
+                .onPool(new SqlCall<>(name, sql.inspect(), List.of(name), DirectoryReply::of))
+                .map(rows -> rows.get(0))
+                .flatMap(reply -> reply.hasEndless()
                         ? Mono.error(PostgresErrors.endless(name))
-                        : Mono.justOrEmpty(locks(rows).stream().findFirst()));
+                        : Mono.justOrEmpty(reply.page().locks().stream().findFirst()));
     }
 
     @Override
@@ -57,38 +50,8 @@ final class PostgresDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         List<Object> parameters = List.of(prefix, Objects.requireNonNullElse(cursor, ""));
         return connections
-                .onPool(new SqlCall<>(PostgresErrors.NO_LOCK, sql.list(), parameters, DirectoryRow::of))
-                .map(rows -> new ListedPage(locks(rows), rows.get(0).next()));
-    }
-
-    /** Skips rows that never expire, so that one edited row does not end a pass. */
-    private static List<ListedLock> locks(List<DirectoryRow> rows) {
-        Map<String, List<Entry>> byName = new LinkedHashMap<>();
-        for (DirectoryRow row : rows) {
-            Entry entry = row.entry();
-            if (entry != null && !(entry instanceof Endless)) {
-                byName.computeIfAbsent(entry.name(), name -> new ArrayList<>()).add(entry);
-            }
-        }
-        return byName.values().stream().map(PostgresDirectory::lock).toList();
-    }
-
-    private static ListedLock lock(List<Entry> entries) {
-        List<ListedHold> holds = new ArrayList<>();
-        List<ListedWaiter> waiters = new ArrayList<>();
-        int limit = 0;
-        long waiting = 0;
-        for (Entry entry : entries) {
-            if (entry instanceof Held held) {
-                limit = held.limit();
-                holds.add(held.hold());
-            } else if (entry instanceof Awaited awaited) {
-                limit = awaited.limit();
-                waiting = awaited.waiting();
-                waiters.add(awaited.waiter());
-            }
-        }
-        return new ListedLock(entries.get(0).name(), limit, holds, waiting, waiters);
+                .onPool(new SqlCall<>(PostgresErrors.NO_LOCK, sql.list(), parameters, DirectoryReply::of))
+                .map(rows -> rows.get(0).page());
     }
 
     @Override

@@ -16,7 +16,9 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.Consistency;
+import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testkit.PermitLocks;
 import io.reactivelock.testservers.PostgresCopy;
@@ -155,6 +157,12 @@ class PostgresFailoverTest {
                 calls.add(each.renew(List.of(renewal("a", first))));
                 calls.add(each.release("a", first));
                 calls.add(each.waitQueue().orElseThrow().leave("a", first));
+                LockDirectory directory = each.directory().orElseThrow();
+                ListedHold hold = new ListedHold(first, 1, 1, PATIENCE, null);
+                calls.add(directory.inspect("a"));
+                calls.add(directory.listing().orElseThrow().list("", null));
+                calls.add(directory.revoke("a", hold));
+                calls.add(directory.release("a", hold));
             }
 
             assertThat(calls)
