@@ -112,6 +112,19 @@ class PostgresFenceTest {
         other.close().block(PATIENCE);
     }
 
+    @Test
+    @DisplayName("O4: after a holder was fenced off, the next grant still advances the fence in its own statement")
+    void afterFenceOff() {
+        // The first grant inserts the lock's row, and the others take the cheapest statement.
+        for (int grant = 0; grant < 3; grant++) {
+            assertThat(statementsOf(locks)).isEqualTo(3);
+            long token = database.number("SELECT token FROM reactive_lock");
+            assertThat(get(guard.fenceOff("item:1", token))).isTrue();
+        }
+
+        assertThat(database.number("SELECT amount FROM balance")).isEqualTo(3);
+    }
+
     private int statementsOf(LockClient client) {
         int before = statements.get();
         guard.withLock(client, REQUEST, lease -> guard.update("UPDATE balance SET amount = amount + 1", it -> it))
