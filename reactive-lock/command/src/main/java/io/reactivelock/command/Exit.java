@@ -18,8 +18,6 @@ final class Exit {
     static final int BUSY = 75;
     static final int LOST = 76;
     static final int TIMED_OUT = 124;
-    static final int NOT_EXECUTABLE = 126;
-    static final int NOT_FOUND = 127;
 
     /** The number of the signal is added. */
     static final int SIGNAL = 128;

@@ -6,6 +6,7 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.logging.LogManager;
 import java.util.stream.Stream;
 
 /** The entry point of {@code rlock}: finds the command, runs it, and turns its failure into an exit code. */
@@ -20,6 +21,7 @@ public final class Main {
 
     private static List<Command> commands() {
         List<Command> commands = new ArrayList<>();
+        commands.add(new RunCommand());
         commands.add(new ListCommand());
         commands.add(new ShowCommand());
         commands.add(new WatchCommand());
@@ -30,7 +32,12 @@ public final class Main {
     }
 
     public static void main(String[] args) {
-        System.exit(run(List.of(args), Terminal.ofThisProcess()));
+        // Netty and gRPC fall back on the JDK's logging, which would write between the program's messages.
+        LogManager.getLogManager().reset();
+        Terminal terminal = Terminal.ofThisProcess();
+        int code = run(List.of(args), terminal);
+        ClassArchive.buildIfAsked(code, terminal);
+        System.exit(code);
     }
 
     /** Runs one command line, and returns its exit code. */

@@ -124,7 +124,8 @@ final class Stores {
                 text.append(i == 0 ? "" : ": ").append(message);
             }
         }
-        String hidden = store == null ? text.toString() : store.hideSecrets(text.toString());
+        String line = text.toString().replace("run createSchema()", "run rlock init");
+        String hidden = store == null ? line : store.hideSecrets(line);
         return fence == null ? hidden : fence.hideSecrets(hidden);
     }
 

@@ -1,0 +1,69 @@
+package io.reactivelock.command;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import reactor.core.publisher.Mono;
+
+/** The one place where the thread of a run waits. Signals and other threads wake it. */
+final class Inbox {
+    record Signal(String name, int number) {
+        /** Returns whether the sender wants the run to end. Daemons use the other signals to reload. */
+        boolean asksToEnd() {
+            return name.equals("TERM") || name.equals("INT");
+        }
+    }
+
+    private final Queue<Signal> signals = new ConcurrentLinkedQueue<>();
+    private final Semaphore wakeUps = new Semaphore(0);
+
+    void deliver(Signal signal) {
+        signals.add(signal);
+        wake();
+    }
+
+    void wake() {
+        wakeUps.release();
+    }
+
+    Optional<Signal> nextSignal() {
+        return Optional.ofNullable(signals.poll());
+    }
+
+    /** Waits for the given time, or until this inbox is woken. */
+    void pause(Duration longest) {
+        try {
+            if (wakeUps.tryAcquire(longest.toNanos(), TimeUnit.NANOSECONDS)) {
+                wakeUps.drainPermits();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("the run was interrupted", e);
+        }
+    }
+
+    /** Ends the command if a signal has arrived. Call it only while no program runs. */
+    void failOnSignal() {
+        nextSignal().ifPresent(signal -> {
+            throw new Failure(Exit.SIGNAL + signal.number(), "ended by SIG" + signal.name() + " while waiting");
+        });
+    }
+
+    /** Waits for a result. A signal cancels the call and ends the command. */
+    <T> Optional<T> await(Mono<T> call) {
+        CompletableFuture<T> result = call.toFuture();
+        var unused = result.whenComplete((value, failure) -> wake());
+        try {
+            for (failOnSignal(); !result.isDone(); failOnSignal()) {
+                pause(Duration.ofDays(1));
+            }
+            return Mono.fromFuture(result).blockOptional();
+        } finally {
+            result.cancel(false);
+        }
+    }
+}

@@ -1,0 +1,166 @@
+package io.reactivelock.command;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.StaleTokenException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The steps of {@code rlock run}: acquire, advance the fence, run the program, release. A leader repeats them. */
+final class Job {
+    private static final Duration CONNECT_TIME = Duration.ofSeconds(30);
+    private static final Duration ADVANCE_TIME = Duration.ofSeconds(60);
+    private static final Duration RELEASE_TIME = Duration.ofSeconds(5);
+    private static final Duration CAMPAIGN_PAUSE = Duration.ofSeconds(1);
+
+    private final RunOptions options;
+    private final LockClient locks;
+    private final @Nullable FencingGuard guard;
+    private final Inbox inbox;
+    private final Terminal terminal;
+    private final Function<Throwable, String> describe;
+    private final String lock;
+
+    /** @param describe turns a failure into a message without passwords */
+    Job(
+            RunOptions options,
+            LockClient locks,
+            @Nullable FencingGuard guard,
+            Inbox inbox,
+            Terminal terminal,
+            Function<Throwable, String> describe) {
+        this.options = options;
+        this.locks = locks;
+        this.guard = guard;
+        this.inbox = inbox;
+        this.terminal = terminal;
+        this.describe = describe;
+        lock = "lock '" + options.request().name() + "'";
+    }
+
+    /** Returns the exit code of the command. */
+    int run() {
+        if (options.leader()) {
+            return lead();
+        }
+        // A waiting acquire would retry an unreachable store without a word, and connecting would use up a short wait.
+        inbox.await(locks.connect().timeout(CONNECT_TIME, Mono.error(this::silence)));
+        Optional<Lease> lease = acquireFenced();
+        if (lease.isEmpty()) {
+            // With -E 0, a held lock is the normal case, and cron would mail each message.
+            if (options.busyCode() != Exit.OK) {
+                terminal.say(lock + " is held by another holder");
+            }
+            return options.busyCode();
+        }
+        return exitCode(runUnder(lease.get()));
+    }
+
+    /** No failure of the store ends a campaign. (G9) */
+    private int lead() {
+        String lastFailure = "";
+        while (true) {
+            try {
+                inbox.await(locks.connect().timeout(CONNECT_TIME, Mono.error(this::silence)));
+                Supervision.Outcome outcome = runUnder(acquireFenced().orElseThrow());
+                if (outcome.loss() == null || outcome.askedToEnd() || outcome.timedOut()) {
+                    return exitCode(outcome);
+                }
+                lastFailure = "";
+            } catch (LockBackendException | FencingGuardException | StaleTokenException e) {
+                String failure = describe.apply(e);
+                if (!failure.equals(lastFailure)) {
+                    terminal.say(failure + "; trying again");
+                }
+                lastFailure = failure;
+            }
+            inbox.await(Mono.delay(CAMPAIGN_PAUSE));
+        }
+    }
+
+    private LockBackendException silence() {
+        String message = "the store did not reply within " + RunOptions.text(CONNECT_TIME);
+        return new LockBackendException("", LockBackendException.Kind.TRANSIENT, message, null);
+    }
+
+    /** Repeats the acquire above the fence if the store has lost its token counter. (D4) */
+    private Optional<Lease> acquireFenced() {
+        LockRequest request = options.request();
+        Optional<Lease> lease = acquire(request, options.tryOnce());
+        for (int grants = 1; guard != null && lease.isPresent(); grants++) {
+            try {
+                advance(guard, lease.get());
+                break;
+            } catch (RuntimeException e) {
+                release(lease.get());
+                if (!(e instanceof StaleTokenException stale)
+                        || grants >= guard.options().grants()) {
+                    throw e;
+                }
+                // With --keep, the rejected grant still has the lock.
+                Optional<Duration> kept = request.holdAtLeast().filter(time -> !options.waitsForever());
+                LockRequest above = request.tokenAbove(stale.highest());
+                lease = kept.isPresent()
+                        ? acquire(above.waitTime(kept.get().plus(RELEASE_TIME)), false)
+                        : acquire(above, options.tryOnce());
+            }
+        }
+        return lease;
+    }
+
+    private Optional<Lease> acquire(LockRequest request, boolean tryOnce) {
+        if (tryOnce) {
+            return inbox.await(locks.tryAcquire(request));
+        }
+        Mono<Lease> attempt = locks.acquire(request).onErrorComplete(LockTimeoutException.class);
+        return inbox.await(options.waitsForever() ? attempt.repeat().next() : attempt);
+    }
+
+    private void advance(FencingGuard fence, Lease lease) {
+        Mono<Void> silence = Mono.error(() -> new FencingGuardException(
+                FencingGuardException.Kind.UNKNOWN,
+                "the guard did not reply within " + RunOptions.text(ADVANCE_TIME),
+                null));
+        inbox.await(fence.advance(lease.name(), lease.token()).timeout(ADVANCE_TIME, silence));
+    }
+
+    private Supervision.Outcome runUnder(Lease lease) {
+        Supervision.Outcome outcome = new Supervision(options, lease, inbox, terminal).run();
+        if (!release(lease) && outcome.loss() == null) {
+            String loss = "it was gone when the program exited with " + outcome.code();
+            outcome = new Supervision.Outcome(outcome.code(), loss, outcome.timedOut(), outcome.askedToEnd());
+        }
+        if (outcome.loss() != null) {
+            terminal.say(lock + " was lost: " + outcome.loss());
+        }
+        return outcome;
+    }
+
+    /** Returns false if the lease was lost. An unconfirmed release is no loss: the lease outlasted the program. */
+    private boolean release(Lease lease) {
+        Mono<Boolean> unconfirmed = Mono.fromSupplier(() -> {
+            terminal.say(lock + ": the store did not confirm the release; the lock ends with its lease");
+            return true;
+        });
+        return lease.release()
+                .timeout(RELEASE_TIME, unconfirmed)
+                .onErrorResume(LockBackendException.class, e -> unconfirmed)
+                .blockOptional()
+                .orElseThrow();
+    }
+
+    private static int exitCode(Supervision.Outcome outcome) {
+        if (outcome.loss() != null) {
+            return Exit.LOST;
+        }
+        return outcome.timedOut() ? Exit.TIMED_OUT : outcome.code();
+    }
+}

@@ -1,0 +1,74 @@
+package io.reactivelock.command;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.operate.LockReporter;
+import io.reactivelock.spi.LockBackend;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Runs a program under a lock. */
+final class RunCommand implements Command {
+    private static final Duration CLOSE_TIME = Duration.ofSeconds(2);
+
+    @Override
+    public String name() {
+        return "run";
+    }
+
+    @Override
+    public String operands() {
+        return "NAME PROGRAM [ARGUMENT...]";
+    }
+
+    @Override
+    public String summary() {
+        return "runs a program under a lock, and ends it before the lock can be lost";
+    }
+
+    @Override
+    public List<Option> options() {
+        return RunOptions.ALL;
+    }
+
+    @Override
+    public boolean optionsComeFirst() {
+        return true;
+    }
+
+    @Override
+    public int run(Arguments arguments, Stores stores, Terminal terminal) {
+        RunOptions options = RunOptions.parse(arguments, arguments.operands(2, Integer.MAX_VALUE, this));
+        if (!Posix.hasShell()) {
+            throw new Failure(Exit.INTERNAL, "rlock run needs " + Posix.SHELL + "; on Windows, use WSL");
+        }
+        Inbox inbox = new Inbox();
+        // The JVM keeps QUIT for its thread dump.
+        List<Runnable> restore = Stream.of("TERM", "INT", "HUP", "USR1", "USR2")
+                .map(name -> Signals.handle(name, number -> inbox.deliver(new Inbox.Signal(name, number))))
+                .toList();
+        try {
+            return run(options, stores, inbox, terminal);
+        } finally {
+            restore.forEach(Runnable::run);
+        }
+    }
+
+    static int run(RunOptions options, Stores stores, Inbox inbox, Terminal terminal) {
+        LockBackend backend = stores.backend();
+        FencingGuard guard =
+                options.request().permits().isPresent() ? null : stores.guard().orElse(null);
+        ClientInfo info = ClientInfo.ofThisProcess("rlock " + options.program().name());
+        LockClient locks = LockClient.create(
+                backend,
+                LockClientOptions.defaults().disposeTimeout(CLOSE_TIME).observer(LockReporter.create(backend, info)));
+        try {
+            return new Job(options, locks, guard, inbox, terminal, stores::describe).run();
+        } finally {
+            locks.close().block();
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package io.reactivelock.command;
+
+import io.reactivelock.LockRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The checked options of {@code rlock run}.
+ *
+ * @param tryOnce whether a held lock ends the command at once
+ * @param waitsForever whether the request is repeated after its wait time
+ * @param grace the time between TERM and KILL
+ * @param max the longest time of the program, or null
+ */
+record RunOptions(
+        LockRequest request,
+        Program program,
+        boolean tryOnce,
+        boolean waitsForever,
+        boolean leader,
+        int busyCode,
+        Duration grace,
+        @Nullable Duration max) {
+
+    /** KILL is sent this long before the lease's validity ends, so that the processes have time to die. */
+    static final Duration TIME_TO_DIE = Duration.ofMillis(300);
+
+    private static final Option NO_WAIT =
+            Option.flag("--no-wait", "gives up at once if the lock is held").or("-n");
+    private static final Option WAIT = Option.valued("--wait", "TIME", "gives up after this time; default: never")
+            .or("-w");
+    private static final Option BUSY_CODE = Option.valued(
+                    "--busy-code", "N", "the exit code after giving up; default: 75")
+            .or("-E");
+    private static final Option LEASE =
+            Option.valued("--lease", "TIME", "how long others wait after a crash; default: 15s");
+    private static final Option GRACE = Option.valued("--grace", "TIME", "the time between TERM and KILL; default: 5s");
+    private static final Option KEEP =
+            Option.valued("--keep", "TIME", "keeps the lock this long, even if the program ends sooner");
+    private static final Option MAX = Option.valued("--max", "TIME", "ends the program after this time");
+    private static final Option PERMITS =
+            Option.valued("--permits", "N/LIMIT", "takes N of LIMIT permits instead of the lock");
+    private static final Option LEADER =
+            Option.flag("--leader", "after a loss, waits for the lock and starts the program again");
+
+    static final List<Option> ALL = List.of(NO_WAIT, WAIT, BUSY_CODE, LEASE, GRACE, KEEP, MAX, PERMITS, LEADER);
+
+    private static final Duration DEFAULT_LEASE = Duration.ofSeconds(15);
+    private static final Duration SHORTEST_LEASE = Duration.ofSeconds(2);
+    private static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
+    private static final Duration REPLY_TIME = Duration.ofSeconds(30);
+    private static final Duration LONGEST_WAIT = Duration.ofDays(365);
+    private static final Pattern SHARE = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
+
+    /** The operands are the lock name, an optional {@code --}, the program and its arguments. */
+    static RunOptions parse(Arguments arguments, List<String> operands) {
+        if (List.of(NO_WAIT, WAIT, LEADER).stream().filter(arguments::has).count() > 1) {
+            throw Failure.usage("--no-wait, --wait and --leader exclude each other");
+        }
+        boolean tryOnce = arguments.has(NO_WAIT);
+        Optional<Duration> wait = arguments.duration(WAIT);
+        LockRequest request = withLease(LockRequest.of(operands.get(0)), arguments)
+                .waitTime(wait.orElse(tryOnce ? REPLY_TIME : LONGEST_WAIT));
+        Duration grace = grace(arguments, request.leaseTime());
+        // Two renewals can fail before the program gets TERM.
+        Duration usable =
+                request.leaseTime().minus(request.driftMargin()).minus(grace).minus(TIME_TO_DIE);
+        return new RunOptions(
+                withPermits(request.renewalInterval(usable.dividedBy(3)), arguments),
+                program(operands.subList(operands.get(1).equals("--") ? 2 : 1, operands.size())),
+                tryOnce,
+                !tryOnce && wait.isEmpty(),
+                arguments.has(LEADER),
+                arguments.number(BUSY_CODE, 0, 255).orElse(Exit.BUSY),
+                grace,
+                arguments.duration(MAX).orElse(null));
+    }
+
+    private static LockRequest withLease(LockRequest request, Arguments arguments) {
+        Optional<Duration> keep = arguments.duration(KEEP);
+        Duration lease = arguments
+                .duration(LEASE)
+                .or(() -> keep.filter(time -> time.compareTo(DEFAULT_LEASE) > 0))
+                .orElse(DEFAULT_LEASE);
+        if (lease.compareTo(SHORTEST_LEASE) < 0) {
+            throw Failure.usage("--lease must be at least 2s, but was " + text(lease));
+        }
+        if (keep.isPresent() && keep.get().compareTo(lease) > 0) {
+            throw Failure.usage("--keep must be at most --lease (" + text(lease) + "), but was " + text(keep.get()));
+        }
+        LockRequest leased = request.leaseTime(lease);
+        return keep.map(leased::holdAtLeast).orElse(leased);
+    }
+
+    private static Duration grace(Arguments arguments, Duration lease) {
+        Duration third = lease.dividedBy(3);
+        Duration grace = arguments.duration(GRACE).orElse(third.compareTo(DEFAULT_GRACE) < 0 ? third : DEFAULT_GRACE);
+        if (grace.compareTo(lease.dividedBy(2)) > 0) {
+            throw Failure.usage(
+                    "--grace must be at most half of --lease (" + text(lease) + "), but was " + text(grace));
+        }
+        return grace;
+    }
+
+    private static LockRequest withPermits(LockRequest request, Arguments arguments) {
+        Optional<String> text = arguments.text(PERMITS);
+        if (text.isEmpty()) {
+            return request;
+        }
+        Matcher share = SHARE.matcher(text.get());
+        if (!share.matches()) {
+            throw Failure.usage("--permits must be N/LIMIT, such as 1/4, but was '" + text.get() + "'");
+        }
+        if (arguments.text(Stores.FENCE).filter(url -> !url.isEmpty()).isPresent()) {
+            throw Failure.usage("--permits and --fence exclude each other: a fence would reject the other holders");
+        }
+        return request.permits(Integer.parseInt(share.group(1)), Integer.parseInt(share.group(2)));
+    }
+
+    private static Program program(List<String> words) {
+        if (words.isEmpty() || words.get(0).isEmpty() || words.get(0).startsWith("-")) {
+            throw Failure.usage("a program must follow the lock name; the options of rlock come before the name");
+        }
+        return new Program(List.copyOf(words));
+    }
+
+    static String text(Duration time) {
+        return time.toMillisPart() == 0 ? time.toSeconds() + "s" : time.toMillis() + "ms";
+    }
+}

@@ -1,0 +1,51 @@
+package io.reactivelock.command;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.function.IntConsumer;
+
+/**
+ * Handles signals through {@code sun.misc.Signal}. The JDK keeps that class for this purpose, but javac has a warning
+ * for it that nothing suppresses, so the calls use reflection.
+ */
+final class Signals {
+    private Signals() {}
+
+    /**
+     * Calls the handler with the signal's number, on a thread of the JVM. A TERM, INT or HUP that was ignored when the
+     * JVM started, as under {@code nohup}, stays ignored.
+     *
+     * @param name such as {@code TERM}
+     * @return restores the previous handler
+     */
+    static Runnable handle(String name, IntConsumer handler) {
+        try {
+            Class<?> signalType = Class.forName("sun.misc.Signal");
+            Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
+            Object signal = signalType.getConstructor(String.class).newInstance(name);
+            int number = (int) signalType.getMethod("getNumber").invoke(signal);
+            Object proxy = Proxy.newProxyInstance(
+                    Signals.class.getClassLoader(), new Class<?>[] {handlerType}, (self, method, arguments) -> {
+                        if (method.getDeclaringClass() == Object.class) {
+                            return method.invoke(handler, arguments);
+                        }
+                        handler.accept(number);
+                        return null;
+                    });
+            Method install = signalType.getMethod("handle", signalType, handlerType);
+            Object previous = install(install, signal, proxy);
+            return () -> install(install, signal, previous);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this Java lacks the module jdk.unsupported, which handles signals", e);
+        }
+    }
+
+    private static Object install(Method install, Object signal, Object handler) {
+        try {
+            return install.invoke(null, signal, handler);
+        } catch (IllegalAccessException | InvocationTargetException e) {
+            throw new IllegalStateException("the JVM cannot handle " + signal + "; start it without -Xrs", e);
+        }
+    }
+}

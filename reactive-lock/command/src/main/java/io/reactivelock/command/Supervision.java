@@ -1,0 +1,238 @@
+package io.reactivelock.command;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLoss;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of the program under one lease. All processes of the program end before the lease does. (O8)
+ *
+ * <pre>
+ * last renewal                   TERM           deadline: KILL   validity ends    the store frees the lock
+ *      |--------------------------|----- grace -----|-- time to die --|-- drift margin --|
+ * </pre>
+ *
+ * <p>Each renewal moves the deadline. This thread sends both signals. The {@link Watchdog} has the same deadline, and
+ * sends KILL if this JVM is stopped or dead. The program's exit, {@code --max} and a reported loss lead to the same two
+ * signals, only earlier.
+ */
+final class Supervision {
+    /**
+     * @param code the program's exit code
+     * @param loss why the lease cannot be trusted, or null
+     * @param askedToEnd whether the program got a TERM or INT from outside
+     */
+    record Outcome(int code, @Nullable String loss, boolean timedOut, boolean askedToEnd) {}
+
+    private static final Duration TICK = Duration.ofMillis(100);
+    private static final Duration ENDING_TICK = Duration.ofMillis(25);
+    private static final long DEADLINE_TOLERANCE_NANOS = 100_000_000;
+    private static final int KILLS_BEFORE_WARNING = 10;
+    private static final String NOT_RENEWED = "the store confirmed no renewal in time, or rlock was stopped";
+
+    private final RunOptions options;
+    private final Lease lease;
+    private final Inbox inbox;
+    private final Terminal terminal;
+    private final String id;
+
+    /** The monitor that the run holds while a process can be alive. */
+    private final Object running = new Object();
+
+    private volatile @Nullable LeaseLoss reported;
+    private @Nullable String loss;
+    private boolean timedOut;
+    private boolean askedToEnd;
+    private long deadline = System.nanoTime();
+    private long watchdogDeadline = deadline;
+
+    Supervision(RunOptions options, Lease lease, Inbox inbox, Terminal terminal) {
+        this.options = options;
+        this.lease = lease;
+        this.inbox = inbox;
+        this.terminal = terminal;
+        id = lease.token().holder().toString();
+    }
+
+    /** Returns when no process of the program is left. The program does not start if the lease is lost before. */
+    Outcome run() {
+        synchronized (running) {
+            lease.lost().subscribe(this::delayRelease);
+            try {
+                int code = awaitFullLease() ? supervise() : Exit.LOST;
+                return new Outcome(code, loss, timedOut, askedToEnd);
+            } catch (IOException e) {
+                throw new Failure(Exit.INTERNAL, "the program cannot be supervised: " + e.getMessage());
+            }
+        }
+    }
+
+    /** The client releases a lost lease as soon as its subscribers return, so this one waits for the program. (B7) */
+    private void delayRelease(LeaseLoss lost) {
+        reported = lost;
+        inbox.wake();
+        synchronized (running) {
+            // Entering is the wait.
+        }
+    }
+
+    /** A lock that was handed off lasts only for the claim time until its first renewal, and that can be too short. */
+    private boolean awaitFullLease() {
+        for (readLease(); loss == null && isGraceDue(); readLease()) {
+            inbox.failOnSignal();
+            inbox.pause(ENDING_TICK);
+        }
+        inbox.failOnSignal();
+        return loss == null;
+    }
+
+    private int supervise() throws IOException {
+        try (Watchdog watchdog = new Watchdog(id)) {
+            Process program = options.program().startStopped(lease, id);
+            try {
+                var unused = program.onExit().thenRun(inbox::wake);
+                watchdog.adopt(program.pid());
+                watch(program, watchdog);
+                end(program, watchdog);
+            } catch (IOException | RuntimeException e) {
+                killWithNewWatchdog(program);
+                throw e;
+            }
+            return program.onExit().join().exitValue();
+        }
+    }
+
+    /** Returns when the program has exited, or must be ended. */
+    private void watch(Process program, Watchdog watchdog) throws IOException {
+        if (!mayRun(watchdog)) {
+            watchdog.killAll();
+            return;
+        }
+        watchdog.resume();
+        long started = System.nanoTime();
+        Duration max = options.max();
+        while (program.isAlive() && mayRun(watchdog)) {
+            if (max != null && System.nanoTime() - started >= max.toNanos()) {
+                timedOut = true;
+                terminal.say("the program has run for " + RunOptions.text(max) + "; ending it");
+                return;
+            }
+            passSignalsOn(program, watchdog);
+            inbox.pause(TICK);
+        }
+    }
+
+    private boolean mayRun(Watchdog watchdog) throws IOException {
+        moveDeadline(watchdog);
+        if (loss == null && isGraceDue()) {
+            loss = NOT_RENEWED;
+        }
+        return loss == null;
+    }
+
+    private void end(Process program, Watchdog watchdog) throws IOException {
+        long endOfGrace = System.nanoTime() + options.grace().toNanos();
+        int left = watchdog.signalAll("TERM");
+        if (left > 0 && loss != null) {
+            terminal.say("lock '" + lease.name() + "' is not safe any more; ending the program");
+        }
+        // The watchdog's timer learns the processes that were just found, and reports whether it has fired.
+        arm(watchdog);
+        while (left > 0 && System.nanoTime() - endOfGrace < 0 && System.nanoTime() - deadline < 0) {
+            inbox.pause(ENDING_TICK);
+            passSignalsOn(program, watchdog);
+            moveDeadline(watchdog);
+            left = watchdog.signalAll("0");
+        }
+        killAll(watchdog);
+        watchdog.dismiss();
+    }
+
+    /** Also runs after a search that found nothing, because one search can miss a process that forks and exits. */
+    private void killAll(Watchdog watchdog) throws IOException {
+        watchdog.killAll();
+        for (int kills = 1; watchdog.signalAll("0") > 0; kills++) {
+            if (kills == KILLS_BEFORE_WARNING) {
+                terminal.say("a process of the program survives KILL; waiting for its end");
+            }
+            inbox.pause(ENDING_TICK.multipliedBy(Math.min(kills, 40)));
+            watchdog.killAll();
+        }
+    }
+
+    private void killWithNewWatchdog(Process program) throws IOException {
+        try (Watchdog watchdog = new Watchdog(id)) {
+            watchdog.adopt(program.pid());
+            killAll(watchdog);
+            watchdog.dismiss();
+        } finally {
+            program.descendants().forEach(ProcessHandle::destroyForcibly);
+            program.destroyForcibly();
+        }
+    }
+
+    private void passSignalsOn(Process program, Watchdog watchdog) throws IOException {
+        for (Optional<Inbox.Signal> next = inbox.nextSignal(); next.isPresent(); next = inbox.nextSignal()) {
+            String name = next.get().name();
+            askedToEnd |= next.get().asksToEnd();
+            if (name.equals("INT")) {
+                // A shell ignores INT until its child has died of it. Ctrl-C has reached all processes already.
+                if (!Posix.isInForeground()) {
+                    watchdog.signalAll(name);
+                }
+            } else if (program.isAlive()) {
+                watchdog.signalProgram(name);
+            }
+        }
+    }
+
+    private boolean isGraceDue() {
+        return deadline - System.nanoTime() <= options.grace().toNanos();
+    }
+
+    /** After a loss, the deadline stays: the store keeps a revoked lock until its lease would have ended. (O6) */
+    private void readLease() {
+        long before = System.nanoTime();
+        Duration remaining = lease.remaining();
+        if (!remaining.isZero()) {
+            deadline = before + remaining.minus(RunOptions.TIME_TO_DIE).toNanos();
+        }
+        LeaseLoss lost = reported;
+        if (lost != null) {
+            if (lost.reason() == LeaseLoss.Reason.SUSPENDED) {
+                deadline = before;
+            }
+            loss = loss != null ? loss : describe(lost.reason());
+        }
+    }
+
+    private void moveDeadline(Watchdog watchdog) throws IOException {
+        readLease();
+        if (!watchdog.isAlive()) {
+            throw new IOException("the watchdog has ended");
+        }
+        if (Math.abs(deadline - watchdogDeadline) > DEADLINE_TOLERANCE_NANOS) {
+            arm(watchdog);
+        }
+    }
+
+    /** A pause during this call makes the timer late. The next tick sees that, and sets the timer again. */
+    private void arm(Watchdog watchdog) throws IOException {
+        long delay = deadline - System.nanoTime();
+        if (!watchdog.killIn(Duration.ofNanos(delay)) && loss == null) {
+            loss = NOT_RENEWED;
+        }
+        watchdogDeadline = System.nanoTime() + delay;
+    }
+
+    private static String describe(LeaseLoss.Reason reason) {
+        return switch (reason) {
+            case TAKEN -> "it was revoked, or the store has forgotten it";
+            case SUSPENDED -> "the machine was suspended, or its clock has jumped";
+            case EXPIRED, MAX_HOLD, DISPOSED -> "its lease has ended";
+        };
+    }
+}

@@ -1,0 +1,109 @@
+package io.reactivelock.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Writer;
+import java.lang.ProcessBuilder.Redirect;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * A shell process that outlives this JVM, and then kills the program's processes. {@code watchdog.sh} is its script.
+ * Each method waits for the reply, and throws {@link IOException} if the watchdog is dead or cannot list processes.
+ */
+final class Watchdog implements AutoCloseable {
+    private final Process shell;
+    private final Writer requests;
+    private final BufferedReader replies;
+
+    /** Starts the watchdog of the processes that have the {@link #mark} of this id in their environment. */
+    Watchdog(String id) throws IOException {
+        // A session of its own keeps the watchdog alive when the process group of this JVM is killed or stopped.
+        List<String> command = new ArrayList<>(Posix.newSession());
+        command.addAll(List.of(Posix.SHELL, "-c", "eval \"$WATCHDOG\"", "lock-watchdog", id));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectError(Redirect.DISCARD);
+        builder.environment().put("WATCHDOG", script());
+        builder.environment().put("LC_ALL", "C");
+        builder.environment().put("PATH", Posix.toolPath());
+        shell = builder.start();
+        requests = shell.outputWriter(UTF_8);
+        replies = shell.inputReader(UTF_8);
+    }
+
+    /** Returns the name of the variable that marks a run's processes. Each run has its own, so that runs can nest. */
+    static String mark(String id) {
+        return "RLOCK_RUN_" + id;
+    }
+
+    private static String script() throws IOException {
+        try (InputStream script = Objects.requireNonNull(Watchdog.class.getResourceAsStream("watchdog.sh"))) {
+            return new String(script.readAllBytes(), UTF_8);
+        }
+    }
+
+    boolean isAlive() {
+        return shell.isAlive();
+    }
+
+    void adopt(long pid) throws IOException {
+        ask("adopt " + pid);
+    }
+
+    /** Moves the time at which the watchdog kills all processes. Returns false if an earlier deadline has passed. */
+    boolean killIn(Duration delay) throws IOException {
+        return ask("deadline " + BigDecimal.valueOf(Math.max(0, delay.toMillis()), 3))
+                .equals("kept");
+    }
+
+    /** Lets the program start. */
+    void resume() throws IOException {
+        ask("resume");
+    }
+
+    void signalProgram(String signal) throws IOException {
+        ask("signal " + signal);
+    }
+
+    /** Signals the program and its descendants, and returns their number. The signal {@code 0} only counts. */
+    int signalAll(String signal) throws IOException {
+        return Integer.parseInt(ask("signal-all " + signal));
+    }
+
+    void killAll() throws IOException {
+        ask("kill-all");
+    }
+
+    /** Ends the watchdog without another search for processes. */
+    void dismiss() throws IOException {
+        send("done");
+    }
+
+    private String ask(String request) throws IOException {
+        send(request);
+        String reply = replies.readLine();
+        if (reply == null) {
+            throw new IOException("the watchdog has ended");
+        }
+        if (reply.equals("failed")) {
+            throw new IOException("the watchdog cannot list processes; it needs awk, grep, and /proc or ps");
+        }
+        return reply;
+    }
+
+    private void send(String request) throws IOException {
+        requests.write(request + "\n");
+        requests.flush();
+    }
+
+    /** Ends the watchdog's input. Unless it was dismissed, it kills all processes and exits. */
+    @Override
+    public void close() throws IOException {
+        shell.getOutputStream().close();
+    }
+}
