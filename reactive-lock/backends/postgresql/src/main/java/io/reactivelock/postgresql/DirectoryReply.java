@@ -1,6 +1,7 @@
 package io.reactivelock.postgresql;
 
 import static io.reactivelock.postgresql.LockCalls.value;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.r2dbc.spi.Readable;
 import io.reactivelock.Holder;
@@ -10,6 +11,7 @@ import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.ListedWaiter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +23,7 @@ import java.util.UUID;
  * @param hasEndless whether the page omits a row that was edited to never expire
  */
 record DirectoryReply(ListedPage page, boolean hasEndless) {
-    // The fields of an entry. The name is last, because it can contain spaces.
+    // The fields of an entry. The name is in hexadecimal, because it can contain the separators.
     private static final int ENDS = 0;
     private static final int LIMIT = 1;
     private static final int HOLDER = 2;
@@ -39,7 +41,8 @@ record DirectoryReply(ListedPage page, boolean hasEndless) {
         long now = value(row, 2, Long.class);
         Map<String, List<String[]>> byName = new LinkedHashMap<>();
         boolean hasEndless = false;
-        for (String text : value(row, 3, String[].class)) {
+        String entries = value(row, 3, String.class);
+        for (String text : entries.isEmpty() ? new String[0] : entries.split(",", -1)) {
             String[] entry = text.split(" ", NAME + 1);
             if (entry[ENDS].isEmpty()) {
                 hasEndless = true;
@@ -48,7 +51,7 @@ record DirectoryReply(ListedPage page, boolean hasEndless) {
             }
         }
         List<ListedLock> locks =
-                byName.values().stream().map(entries -> lock(entries, now)).toList();
+                byName.values().stream().map(each -> lock(each, now)).toList();
         return new DirectoryReply(new ListedPage(locks, row.get(1, String.class)), hasEndless);
     }
 
@@ -66,7 +69,8 @@ record DirectoryReply(ListedPage page, boolean hasEndless) {
             }
         }
         String[] first = entries.get(0);
-        return new ListedLock(first[NAME], Integer.parseInt(first[LIMIT]), holds, waiting, waiters);
+        String name = new String(HexFormat.of().parseHex(first[NAME]), UTF_8);
+        return new ListedLock(name, Integer.parseInt(first[LIMIT]), holds, waiting, waiters);
     }
 
     private static ListedHold hold(Holder holder, String[] entry, long now) {

@@ -59,8 +59,8 @@ record DirectorySql(String inspect, String list, String revoke, String release) 
             """;
 
     /**
-     * Emits one row for {@link DirectoryReply}, with a text for each live hold and for the first waiters. A row for
-     * each would keep the driver's thread busy much longer. Times are in microseconds, and a null is an empty field.
+     * Emits one row for {@link DirectoryReply}, with one text for the live holds and the first waiters. The driver
+     * would need a buffer for each value of a row or an array. Times are in microseconds, and a null is an empty field.
      */
     private static final String RESULT = """
             clock AS (SELECT pg_catalog.clock_timestamp() AS now),
@@ -70,10 +70,12 @@ record DirectorySql(String inspect, String list, String revoke, String release) 
                 WINDOW queue AS (PARTITION BY name, token IS NULL ORDER BY place
                     ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING))
             SELECT pg_catalog.current_setting('transaction_read_only')::pg_catalog.bool, %s, reactive_lock_micros(now),
-                ARRAY(SELECT pg_catalog.format('%%s %%s %%s %%s %%s %%s %%s %%s',
+                pg_catalog.array_to_string(ARRAY(SELECT pg_catalog.format('%%s %%s %%s %%s %%s %%s %%s %%s',
                         CASE WHEN pg_catalog.isfinite(ends) THEN reactive_lock_micros(ends) END,
-                        capacity, holder, permits, token, tokens, waiting, name)
-                    FROM live WHERE token IS NOT NULL OR position OPERATOR(pg_catalog.<=) %d ORDER BY name, token, place)
+                        capacity, holder, permits, token, tokens, waiting,
+                        pg_catalog.encode(pg_catalog.convert_to(name, 'UTF8'), 'hex'))
+                    FROM live WHERE token IS NOT NULL OR position OPERATOR(pg_catalog.<=) %d
+                    ORDER BY name, token, place), ',')
             FROM clock
             """;
 

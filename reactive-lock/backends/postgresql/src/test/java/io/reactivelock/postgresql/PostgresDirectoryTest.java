@@ -193,7 +193,7 @@ class PostgresDirectoryTest {
     }
 
     @Test
-    @DisplayName("O2: names keep the characters that have a meaning in an array")
+    @DisplayName("O2: names keep the characters that separate the fields of a reply")
     void oddNames() {
         List<String> names = List.of(" a  b ", "\"", "NULL", "\\\",\\", "{,}");
         names.forEach(name -> get(locks.tryAcquire(new AcquireCommand(name, holder(), HOUR, 0, 1))));

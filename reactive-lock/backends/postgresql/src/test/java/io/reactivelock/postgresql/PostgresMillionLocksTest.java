@@ -1,0 +1,142 @@
+package io.reactivelock.postgresql;
+
+import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
+import static io.reactivelock.postgresql.PostgresFixture.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockListing;
+import io.reactivelock.testservers.PostgresServer;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Passes over a million rows. The tests bound the pages that a step reads, and only print its time. */
+@Tag("nightly")
+class PostgresMillionLocksTest {
+    private static final int ROWS = 1_000_000;
+    private static final int FULL_STEPS = ROWS / DirectorySql.ROWS_PER_STEP;
+    private static final int EXPLAINED_EVERY = 20;
+    private static final String PREFIX = "order:";
+    private static final String NUMBERS = " FROM generate_series(1, " + ROWS + ") AS n";
+    private static final Pattern PAGES = Pattern.compile("Buffers: shared(?: hit=(\\d+))?(?: read=(\\d+))?");
+    private static final Pattern TIME = Pattern.compile("(?:Planning|Execution) Time: ([\\d.]+) ms");
+
+    private final PostgresFixture fixture = new PostgresFixture(PostgresServer.shared());
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    @DisplayName("O2: steps stay short among a million free rows, even without statistics")
+    void mostlyFree() {
+        fixture.execute("ALTER TABLE reactive_lock SET (autovacuum_enabled = off)");
+        loadLocks(1_000);
+
+        pass("locks, 1 of 1,000 held", fixture.backend, DirectorySql.LOCKS, 1_000, 1);
+    }
+
+    @Test
+    @DisplayName("O2: steps stay short among a million held locks")
+    void allHeld() {
+        loadLocks(1);
+        fixture.execute("ANALYZE reactive_lock");
+
+        pass("locks, all held", fixture.backend, DirectorySql.LOCKS, 1, 1);
+    }
+
+    @Test
+    @DisplayName("O2: steps stay short among a million names with permits")
+    void permits() {
+        fixture.execute("INSERT INTO reactive_lock_limit (name, permits) SELECT 'order:' || n, 2" + NUMBERS);
+        fixture.execute("INSERT INTO reactive_lock_permit (holder, name, permits, token, ends)"
+                + " SELECT lpad(to_hex(n), 32, '0')::uuid, 'order:' || n, 1, n, now() + interval '1 day'" + NUMBERS);
+        fixture.execute("ANALYZE reactive_lock_limit, reactive_lock_permit");
+
+        // Each name also costs two lookups in an index of three levels.
+        pass("permits, all held", fixture.backend.permits().orElseThrow(), DirectorySql.PERMITS, 1, 9);
+    }
+
+    private void loadLocks(int heldEvery) {
+        String held = "CASE WHEN n % " + heldEvery + " = 0 THEN ";
+        fixture.execute("INSERT INTO reactive_lock (name, token, holder, held_until) SELECT 'order:' || n, n, " + held
+                + "lpad(to_hex(n), 32, '0')::uuid END, " + held + "now() + interval '1 day' ELSE now() END" + NUMBERS);
+    }
+
+    private void pass(String title, LockBackend backend, DirectorySql sql, int heldEvery, int pagesPerRow) {
+        LockListing listing = backend.directory().orElseThrow().listing().orElseThrow();
+        BitSet seen = new BitSet();
+        List<String> cursors = new ArrayList<>();
+        int reported = 0;
+        String cursor = null;
+        do {
+            cursors.add(cursor == null ? "" : cursor);
+            ListedPage step = get(listing.list(PREFIX, cursor));
+            for (ListedLock lock : step.locks()) {
+                seen.set(Integer.parseInt(lock.name().substring(PREFIX.length())));
+                reported++;
+            }
+            cursor = step.next();
+        } while (cursor != null);
+
+        assertThat(cursors).hasSize(FULL_STEPS + 1);
+        assertThat(reported).isEqualTo(ROWS / heldEvery).isEqualTo(seen.cardinality());
+        assertThat(seen.stream().filter(n -> n % heldEvery != 0).count()).isZero();
+        assertThat(get(listing.list("absent:", null))).isEqualTo(new ListedPage(List.of(), null));
+        explain(title, sql, cursors, pagesPerRow);
+    }
+
+    private void explain(String title, DirectorySql sql, List<String> cursors, int pagesPerRow) {
+        PostgresConnections connections = new PostgresConnections(fixture.pool, fixture.factory(), PATIENCE);
+        List<Double> millis = new ArrayList<>();
+        long mostPages = 0;
+        for (int i = 0; i < cursors.size(); i += EXPLAINED_EVERY) {
+            SqlCall<String> call = new SqlCall<>(
+                    "",
+                    "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) " + sql.list(),
+                    List.of(PREFIX, cursors.get(i)),
+                    row -> row.get(0, String.class));
+            String plan = String.join("\n", get(connections.onPool(call)));
+            long pages = pages(plan);
+            assertThat(pages).as(plan).isLessThan((pagesPerRow + 1L) * DirectorySql.ROWS_PER_STEP);
+            assertThat(plan).doesNotContain("JIT:");
+            mostPages = Math.max(mostPages, pages);
+            millis.add(TIME.matcher(plan)
+                    .results()
+                    .mapToDouble(time -> Double.parseDouble(time.group(1)))
+                    .sum());
+        }
+        Collections.sort(millis);
+        System.out.printf(
+                Locale.ROOT,
+                "%s: %d steps; in %d of them, at most %d pages, and a median of %.1f ms on the server%n",
+                title,
+                cursors.size(),
+                millis.size(),
+                mostPages,
+                millis.get(millis.size() / 2));
+    }
+
+    /** Returns the pages of the plan's root, which include those of all other nodes. */
+    private static long pages(String plan) {
+        Matcher root = PAGES.matcher(plan);
+        assertThat(root.find()).as(plan).isTrue();
+        return count(root.group(1)) + count(root.group(2));
+    }
+
+    private static long count(String digits) {
+        return digits == null ? 0 : Long.parseLong(digits);
+    }
+}
