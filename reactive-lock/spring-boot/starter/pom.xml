@@ -32,6 +32,10 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-operate</artifactId>
+    </dependency>
     <!-- inactive without a registry; included so that metrics need no extra dependency -->
     <dependency>
       <groupId>io.reactivelock</groupId>

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.OperationResponseBody;
 import org.springframework.boot.actuate.endpoint.SanitizableData;
 import org.springframework.boot.actuate.endpoint.Sanitizer;
@@ -24,17 +25,20 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
 /**
- * Actuator endpoint that shows the leases and waiters of this process. It does not query the backend, so locks of other
- * processes are not shown. It cannot release a lock, because the holder would keep working without it.
+ * Actuator endpoint that shows the leases and waiters of this process, without querying the backend. A browser gets
+ * {@link LocksPage} instead, which shows the locks of all processes and can revoke one behind a fence.
  */
 @Endpoint(id = "locks")
 final class LocksEndpoint {
+    static final EndpointId ID = EndpointId.of("locks");
+
     /** The key under which a {@link SanitizingFunction} receives a lock name. */
     static final String NAME_KEY = "lock.name";
 
     private final LockActivity activity;
     private final LockClient locks;
     private final Sanitizer sanitizer;
+    private final boolean sanitizes;
     private final Show showValues;
 
     LocksEndpoint(
@@ -45,6 +49,7 @@ final class LocksEndpoint {
         this.activity = activity;
         this.locks = locks;
         this.sanitizer = new Sanitizer(sanitizingFunctions);
+        this.sanitizes = sanitizingFunctions.iterator().hasNext();
         this.showValues = showValues;
     }
 
@@ -113,7 +118,12 @@ final class LocksEndpoint {
                 held.lease().remaining());
     }
 
-    private String masked(String name, boolean shown) {
+    /** {@return whether the application has a function that can change a name} */
+    boolean sanitizes() {
+        return sanitizes;
+    }
+
+    String masked(String name, boolean shown) {
         return String.valueOf(sanitizer.sanitize(new SanitizableData(null, NAME_KEY, name), shown));
     }
 

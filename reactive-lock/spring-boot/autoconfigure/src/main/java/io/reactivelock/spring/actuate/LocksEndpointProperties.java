@@ -11,8 +11,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param showValues When to show unmasked lock names.
  * @param roles Roles that may see lock names if 'show-values' is 'when-authorized'. If empty, all authenticated users
  *     may.
+ * @param allowRevoke Whether the web page may revoke locks. Also requires unrestricted access to the endpoint.
  */
 @ConfigurationProperties("management.endpoint.locks")
 record LocksEndpointProperties(
         @DefaultValue("never") Show showValues,
-        @DefaultValue Set<String> roles) {}
+        @DefaultValue Set<String> roles,
+        @DefaultValue("false") boolean allowRevoke) {}

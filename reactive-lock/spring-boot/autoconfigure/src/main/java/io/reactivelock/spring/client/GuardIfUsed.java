@@ -3,6 +3,7 @@ package io.reactivelock.spring.client;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -23,19 +24,25 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
     static final String GUARD = "fencingGuard";
 
     private final ConfigurableListableBeanFactory beans;
+    private final FencingGuardOptions options;
     private final @Nullable R2dbcFencingGuard probe;
     private volatile boolean hasStarted;
     private volatile boolean hasNoSchema;
 
     GuardIfUsed(ConfigurableListableBeanFactory beans, ConnectionFactory pool, FencingGuardProperties properties) {
         this.beans = beans;
+        this.options = properties.options();
         // No observers: they would count a missing schema as a failure.
-        this.probe = PostgresSchema.isPostgres(pool) ? R2dbcFencingGuard.create(pool, properties.options()) : null;
+        this.probe = PostgresSchema.isPostgres(pool) ? R2dbcFencingGuard.create(pool, options) : null;
     }
 
     @Override
     public void onApplicationEvent(ApplicationReadyEvent event) {
         hasStarted = true;
+    }
+
+    FencingGuardOptions options() {
+        return options;
     }
 
     /** {@return the guard, or empty if the application does not use it} */

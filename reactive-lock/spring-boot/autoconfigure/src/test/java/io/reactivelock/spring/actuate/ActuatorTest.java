@@ -16,12 +16,15 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
+import org.springframework.http.MediaType;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import reactor.core.publisher.Mono;
 import tools.jackson.databind.JsonNode;
@@ -150,6 +153,53 @@ class ActuatorTest {
                 .expectStatus()
                 .isNotFound()
                 .expectBody();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "/locks | text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8 | text/html",
+                "/locks | text/html | text/html",
+                "/locks | */* | application/vnd.spring-boot.actuator.v3+json",
+                "/locks | application/json | application/json",
+                "/locks | application/vnd.spring-boot.actuator.v2+json | application/vnd.spring-boot.actuator.v2+json",
+                "/locks | application/json, text/event-stream | application/json",
+                // the default of HttpURLConnection
+                "/locks | text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2"
+                        + " | application/vnd.spring-boot.actuator.v3+json",
+                "/locks/typed | text/html,application/xhtml+xml,*/*;q=0.8"
+                        + " | application/vnd.spring-boot.actuator.v3+json"
+            })
+    @DisplayName("gives the web page to a browser, and JSON to every other client")
+    void negotiates(String path, String accept, String type) {
+        Lease lease = acquire("typed");
+        web.get()
+                .uri(uri(path))
+                .header("Accept", accept)
+                .exchange()
+                .expectStatus()
+                .isOk()
+                .expectHeader()
+                .contentTypeCompatibleWith(type)
+                .expectBody();
+        assertThat(lease.release().block(PATIENCE)).isTrue();
+    }
+
+    @Test
+    @DisplayName("sends the web page its updates")
+    void sendsUpdates() {
+        Lease lease = acquire("streamed:1");
+        assertThat(web.get()
+                        .uri(uri("/locks"))
+                        .accept(MediaType.TEXT_EVENT_STREAM)
+                        .exchange()
+                        .returnResult(String.class)
+                        .getResponseBody()
+                        .any(update -> update.contains("streamed:1"))
+                        .block(PATIENCE))
+                .isTrue();
+        assertThat(lease.release().block(PATIENCE)).isTrue();
     }
 
     @Test

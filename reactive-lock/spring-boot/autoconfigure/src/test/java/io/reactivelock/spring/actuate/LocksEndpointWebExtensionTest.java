@@ -54,7 +54,7 @@ class LocksEndpointWebExtensionTest {
 
     private LocksEndpoint.WebExtension showing(Show showValues, String... roles) {
         LocksEndpoint endpoint = new LocksEndpoint(activity, locks, List.of(), showValues);
-        return new LocksEndpoint.WebExtension(endpoint, new LocksEndpointProperties(showValues, Set.of(roles)));
+        return new LocksEndpoint.WebExtension(endpoint, new LocksEndpointProperties(showValues, Set.of(roles), false));
     }
 
     private static String name(LocksEndpoint.WebExtension endpoint, SecurityContext caller) {

@@ -5,8 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.operate.LockOperations;
+import io.reactivelock.operate.Revocation;
+import io.reactivelock.operate.RevokeStep;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.LockedAutoConfiguration;
@@ -17,6 +22,8 @@ import io.reactivelock.testservers.TcpProxy;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -71,6 +78,7 @@ class GuardUseTest {
         R2dbcAutoConfiguration.class,
         FencingGuardAutoConfiguration.class,
         ReactiveLockAutoConfiguration.class,
+        LockOperationsAutoConfiguration.class,
         LockedAutoConfiguration.class
     })
     static class LocksOnly {
@@ -132,6 +140,18 @@ class GuardUseTest {
         assertThat(application.getBean(Shop.class).sell().block(PATIENCE)).isEqualTo("sold");
     }
 
+    private static List<RevokeStep.Kind> revoked(ConfigurableApplicationContext application) {
+        return Objects.requireNonNull(application
+                .getBean(LockClient.class)
+                .acquire(LockRequest.of("item:1"))
+                .map(lease -> Revocation.of(
+                        "item:1", lease.backendHolder(), lease.token().value(), "stuck"))
+                .flatMapMany(grant -> application.getBean(LockOperations.class).revoke(grant.withoutWaiting()))
+                .map(RevokeStep::kind)
+                .collectList()
+                .block(PATIENCE));
+    }
+
     private static long fences(ConfigurableApplicationContext application) {
         Long found = DatabaseClient.create(application.getBean(ConnectionFactory.class))
                 .sql("SELECT count(*) FROM fencing_guard WHERE resource = 'item:1'")
@@ -146,6 +166,7 @@ class GuardUseTest {
     void locksAlone() {
         try (ConfigurableApplicationContext application = start(Object.class)) {
             sells(application);
+            assertThat(revoked(application)).contains(RevokeStep.Kind.UNFENCED, RevokeStep.Kind.RELEASED);
             sells(application);
             assertThat(application.getBeanFactory().containsSingleton("fencingGuard"))
                     .isFalse();
@@ -171,6 +192,7 @@ class GuardUseTest {
         try (ConfigurableApplicationContext application = start(Object.class)) {
             sells(application);
             assertThat(fences(application)).isOne();
+            assertThat(revoked(application)).contains(RevokeStep.Kind.FENCED, RevokeStep.Kind.RELEASED);
         }
         // of an earlier version
         execute("DROP FUNCTION " + schema + ".fencing_guard_forget(interval, int)");

@@ -22,12 +22,17 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.actuate.autoconfigure.endpoint.EndpointAutoConfiguration;
+import org.springframework.boot.actuate.autoconfigure.endpoint.web.WebEndpointAutoConfiguration;
+import org.springframework.boot.actuate.autoconfigure.web.server.ManagementContextAutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.Configurations;
@@ -36,6 +41,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
+import org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DeferredImportSelector;
@@ -44,9 +50,11 @@ import org.springframework.core.OverridingClassLoader;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
 import org.springframework.http.codec.ServerCodecConfigurer;
 import org.springframework.mock.http.server.reactive.MockServerHttpRequest;
 import org.springframework.mock.web.server.MockServerWebExchange;
+import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.web.server.WebExceptionHandler;
@@ -67,6 +75,7 @@ class OptionalLibrariesTest {
             "io.r2dbc.",
             "io.reactivelock.fencing.",
             "io.reactivelock.micrometer.",
+            "io.reactivelock.operate.",
             "io.reactivelock.postgresql.",
             "io.reactivelock.recipes.",
             "io.reactivelock.redis.",
@@ -112,12 +121,33 @@ class OptionalLibrariesTest {
         @Override
         public String[] selectImports(AnnotationMetadata metadata) {
             Class<?>[] configurations = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-                    .filter(name -> name.startsWith(MODULE))
+                    .filter(this::includes)
                     .map(name -> ClassUtils.resolveClassName(name, null))
                     .toArray(Class<?>[]::new);
             return Stream.of(Configurations.getClasses(AutoConfigurations.of(configurations)))
                     .map(Class::getName)
                     .toArray(String[]::new);
+        }
+
+        boolean includes(String configuration) {
+            return configuration.startsWith(MODULE);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @Import(WithActuator.class)
+    static class WebApplication {}
+
+    static class WithActuator extends ThisModule {
+        @Override
+        boolean includes(String configuration) {
+            return super.includes(configuration)
+                    || Stream.of(
+                                    EndpointAutoConfiguration.class,
+                                    WebEndpointAutoConfiguration.class,
+                                    ManagementContextAutoConfiguration.class,
+                                    WebFluxAutoConfiguration.class)
+                            .anyMatch(type -> type.getName().equals(configuration));
         }
     }
 
@@ -185,6 +215,37 @@ class OptionalLibrariesTest {
                             .satisfies(failure -> assertThat(
                                             analysis(context, failure).getDescription())
                                     .contains("The schema of the locks is missing"));
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "io.reactivelock.operate., 406",
+        "org.springframework.security., 200",
+        "io.r2dbc. io.reactivelock.fencing.r2dbc. org.springframework.r2dbc. org.springframework.data., 200"
+    })
+    @DisplayName("the locks endpoint works, and has its web page unless that library is missing")
+    void webPage(String missing, int status) {
+        List<String> hidden = Stream.of(missing, "jakarta.servlet.", "org.springframework.web.servlet.")
+                .flatMap(names -> Stream.of(names.split(" ")))
+                .toList();
+        new ReactiveWebApplicationContextRunner()
+                .withClassLoader(new Without(hidden))
+                .withUserConfiguration(WebApplication.class)
+                .withBean(LockBackend.class, InMemoryLockBackend::create)
+                .withPropertyValues("management.endpoints.web.exposure.include=locks")
+                .run(context -> {
+                    WebTestClient.RequestHeadersSpec<?> get = WebTestClient.bindToApplicationContext(context)
+                            .configureClient()
+                            .responseTimeout(PATIENCE)
+                            .build()
+                            .get()
+                            .uri("/actuator/locks");
+                    get.accept(MediaType.TEXT_HTML).exchange().expectStatus().isEqualTo(status);
+                    get.accept(MediaType.APPLICATION_JSON)
+                            .exchange()
+                            .expectStatus()
+                            .isOk();
                 });
     }
 

@@ -1,0 +1,132 @@
+package io.reactivelock.spring.actuate;
+
+import io.reactivelock.operate.page.LockPage;
+import io.reactivelock.operate.page.PageReply;
+import io.reactivelock.operate.page.PageRequest;
+import io.reactivelock.operate.page.PageViewer;
+import java.security.Principal;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.http.MediaType;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/**
+ * The web page of the {@code locks} endpoint, for any web stack. An actuator operation can neither read nor set
+ * headers, and the page needs both. A handler mapping therefore takes the page's requests on the endpoint's path, and
+ * leaves all others to the JSON operations. Security rules for that path cover both.
+ */
+final class LocksPage implements ApplicationListener<ContextClosedEvent> {
+    /** Just ahead of the actuator's own mapping. */
+    static final int MAPPING_ORDER = -101;
+
+    private static final int MAX_OPERATOR = 200;
+    private static final String HINT = "To allow revocation, set management.endpoint.locks.access=unrestricted and"
+            + " management.endpoint.locks.allow-revoke=true.";
+
+    private final @Nullable LockPage page;
+    private final LocksEndpoint endpoint;
+    private final LocksEndpointProperties properties;
+    private final boolean mayRevoke;
+    private final ApplicationContext application;
+    private final Sinks.Empty<Void> closing = Sinks.empty();
+
+    /** @param page null if the backend has no directory */
+    LocksPage(
+            @Nullable LockPage page,
+            LocksEndpoint endpoint,
+            LocksEndpointProperties properties,
+            boolean mayRevoke,
+            ApplicationContext application) {
+        this.page = page;
+        this.endpoint = endpoint;
+        this.properties = properties;
+        this.mayRevoke = mayRevoke;
+        this.application = application;
+    }
+
+    /** The header that Spring Security expects on a POST. */
+    record Csrf(String header, String token) {}
+
+    /** {@return whether a request for the endpoint's path is one of the page} */
+    boolean serves(String method, @Nullable String rawQuery, String accept) {
+        if (page == null) {
+            return false;
+        }
+        return switch (method) {
+            case "GET" -> hasView(rawQuery) || isBrowser(accept) || asksForUpdates(accept);
+            case "POST" -> mayRevoke;
+            default -> false;
+        };
+    }
+
+    private static boolean hasView(@Nullable String rawQuery) {
+        return rawQuery != null && ("&" + rawQuery).contains("&view=");
+    }
+
+    /** HttpURLConnection also puts HTML first, but it does not name XHTML, and must get JSON. */
+    private static boolean isBrowser(String accept) {
+        List<String> types = types(accept);
+        return types.get(0).equals(MediaType.TEXT_HTML_VALUE)
+                && (types.size() == 1 || types.contains(MediaType.APPLICATION_XHTML_XML_VALUE));
+    }
+
+    static boolean asksForUpdates(String accept) {
+        return types(accept).equals(List.of(MediaType.TEXT_EVENT_STREAM_VALUE));
+    }
+
+    /** Returns at least one entry. A malformed header is left to the actuator's mapping. */
+    private static List<String> types(String accept) {
+        return Stream.of(accept.split(",", -1))
+                .map(type -> type.split(";", -1)[0].strip().toLowerCase(Locale.ROOT))
+                .toList();
+    }
+
+    Mono<PageReply> respond(PageRequest request, SecurityContext caller, @Nullable Csrf csrf) {
+        PageViewer viewer = mayRevoke
+                ? reader(caller).revokingAs(operator(caller))
+                : reader(caller).hint(HINT);
+        if (csrf != null) {
+            viewer = viewer.csrf(csrf.header(), csrf.token());
+        }
+        return Objects.requireNonNull(page).respond(request, viewer);
+    }
+
+    private PageViewer reader(SecurityContext caller) {
+        PageViewer reader = PageViewer.readOnly();
+        if (!properties.showValues().isShown(caller, properties.roles())) {
+            return reader.masked();
+        }
+        return endpoint.sanitizes()
+                ? reader.masked(name -> !endpoint.masked(name, true).equals(name))
+                : reader;
+    }
+
+    /** Fits the principal's name to the page's rule, so that an odd name does not keep its user from the page. */
+    private static String operator(SecurityContext caller) {
+        Principal principal = caller.getPrincipal();
+        String name = principal == null ? "" : Objects.toString(principal.getName(), "");
+        name = name.replaceAll("\\p{Cc}", " ").strip();
+        return name.isEmpty() ? "an anonymous user" : name.substring(0, Math.min(name.length(), MAX_OPERATOR));
+    }
+
+    /** Ends the live updates with the application, because a graceful shutdown waits for open requests. */
+    Flux<String> updates(PageReply reply) {
+        return reply.stream().takeUntilOther(closing.asMono());
+    }
+
+    @Override
+    public void onApplicationEvent(ContextClosedEvent event) {
+        if (event.getApplicationContext().equals(application)) { // a child context's event also arrives here
+            closing.tryEmitEmpty();
+        }
+    }
+}

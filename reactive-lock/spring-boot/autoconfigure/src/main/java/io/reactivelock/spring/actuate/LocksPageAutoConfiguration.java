@@ -1,0 +1,75 @@
+package io.reactivelock.spring.actuate;
+
+import io.reactivelock.fencing.FencingGuardObserver;
+import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.operate.LockOperations;
+import io.reactivelock.operate.LockReporter;
+import io.reactivelock.operate.page.LockPage;
+import io.reactivelock.spi.LockBackend;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.actuate.endpoint.Access;
+import org.springframework.boot.actuate.endpoint.EndpointAccessResolver;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.core.env.Environment;
+
+/** Auto-configuration of the web page of the {@code locks} endpoint, and of the reporter that names this client. */
+@AutoConfiguration(
+        after = LocksEndpointAutoConfiguration.class,
+        afterName = {
+            "io.reactivelock.spring.client.LockOperationsAutoConfiguration",
+            "org.springframework.boot.actuate.autoconfigure.endpoint.EndpointAutoConfiguration"
+        })
+@ConditionalOnClass({ConditionalOnAvailableEndpoint.class, LockPage.class, FencingGuardObserver.class})
+@ConditionalOnBean(LocksEndpoint.class)
+@ImportRuntimeHints(LocksPageAutoConfiguration.Hints.class)
+final class LocksPageAutoConfiguration {
+    @Bean
+    @ConditionalOnMissingBean
+    @ConditionalOnSingleCandidate(LockBackend.class)
+    @ConditionalOnBooleanProperty(name = "management.endpoint.locks.report-client", matchIfMissing = true)
+    LockReporter lockReporter(LockBackend backend, Environment environment) {
+        return LockReporter.create(backend, ClientInfo.ofThisProcess(applicationName(environment)));
+    }
+
+    /** Revocation needs a property of its own, because an application may have unrestricted access to all endpoints. */
+    @Bean
+    @ConditionalOnBean({LocksEndpoint.WebExtension.class, EndpointAccessResolver.class})
+    LocksPage locksPage(
+            ObjectProvider<LockOperations> operations,
+            LocksEndpoint endpoint,
+            LocksEndpointProperties properties,
+            EndpointAccessResolver access,
+            ApplicationContext context) {
+        LockOperations store = operations.getIfUnique();
+        LockPage page = store == null
+                ? null
+                : LockPage.create(store, "the lock store of " + applicationName(context.getEnvironment()));
+        boolean mayRevoke =
+                properties.allowRevoke() && access.accessFor(LocksEndpoint.ID, Access.READ_ONLY) == Access.UNRESTRICTED;
+        return new LocksPage(page, endpoint, properties, mayRevoke, context);
+    }
+
+    private static String applicationName(Environment environment) {
+        return environment.getProperty("spring.application.name", "application");
+    }
+
+    /** Native image hints for the page's files. */
+    static final class Hints implements RuntimeHintsRegistrar {
+        @Override
+        public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
+            hints.resources().registerPattern("io/reactivelock/operate/page/*");
+        }
+    }
+}
