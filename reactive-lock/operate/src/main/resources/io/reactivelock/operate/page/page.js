@@ -179,7 +179,10 @@ function wireSearch() {
     }
     if (event.key === 'Enter' && at('find').value) choose({kind: 'lock', name: at('find').value});
   };
-  at('stop').onclick = () => search.stop();
+  at('stop').onclick = () => {
+    search.stop();
+    render();
+  };
 }
 
 function closeDetail() {

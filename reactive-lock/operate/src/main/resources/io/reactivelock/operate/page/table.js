@@ -98,6 +98,7 @@ class Search {
   }
 
   stop() {
+    if (this.state === 'running') this.state = 'stopped';
     this.#listing.abort();
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.sync.RedisCommands;
+import io.netty.util.ResourceLeakDetector;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.AcquireCommand;
@@ -17,16 +18,20 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.publisher.Flux;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Asserts sizes and counts. It only prints the times, because they depend on the machine. */
 @Tag("nightly")
+@Isolated("turns the detection of buffer leaks off")
 @DisplayName("The page with a million locks in Redis")
 class MillionLocksTest {
     private static final int LOCKS = 1_000_000;
@@ -42,6 +47,19 @@ class MillionLocksTest {
     private final LongSummaryStatistics bytes = new LongSummaryStatistics();
     private ObservedStore store;
     private LockPage page;
+    private ResourceLeakDetector.Level leakDetection;
+
+    /** The detector records a stack trace for each buffer, which would take most of the measured time. */
+    @BeforeEach
+    void stopLeakDetection() {
+        leakDetection = ResourceLeakDetector.getLevel();
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
+    }
+
+    @AfterEach
+    void restoreLeakDetection() {
+        ResourceLeakDetector.setLevel(leakDetection);
+    }
 
     @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES)

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
+import io.reactivelock.LockClientDisposedException;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -169,7 +170,7 @@ class PageInChromiumTest {
     @DisplayName("O3: does not offer to free a lock that has changed hands during the question")
     void handOverDuringTheQuestion() throws IOException {
         Lease first = billing.hold("order:7");
-        orders.await("order:7");
+        orders.enqueue("order:7");
         browser.open(serve(operations()).uri());
         browser.click("#rows tr");
         browser.awaitText("#detail", "orders on web-7");
@@ -236,7 +237,7 @@ class PageInChromiumTest {
         eventually(() -> assertThat(browser.texts(NAMES)).containsExactly("a", "b", "c"));
         browser.pointAt("#rows tr");
         oldest.release().block(PATIENCE);
-        orders.await("c");
+        orders.enqueue("c");
         browser.awaitText("#rows tr:first-child", "Left this list");
         browser.awaitText("#rows tr:last-child td:last-child", "1");
         assertThat(browser.texts(NAMES)).containsExactly("a", "b", "c");
@@ -342,6 +343,13 @@ class PageInChromiumTest {
         CompletableFuture<Lease> await(String name) {
             return locks.acquire(LockRequest.of(name).leaseTime(LEASE_TIME).waitTime(LEASE_TIME))
                     .toFuture();
+        }
+
+        /** Waits in the store's queue until the client closes. */
+        void enqueue(String name) {
+            locks.acquire(LockRequest.of(name).leaseTime(LEASE_TIME).waitTime(LEASE_TIME))
+                    .onErrorComplete(LockClientDisposedException.class)
+                    .subscribe();
         }
 
         Lease hold(String name) {
