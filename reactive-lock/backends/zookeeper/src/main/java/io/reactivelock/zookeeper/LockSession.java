@@ -192,19 +192,22 @@ final class LockSession {
     }
 
     /** Watches the predecessor of a place. Emits false if that node is already gone. Never completes empty. */
+    @SuppressWarnings("ReferenceEquality") // a disconnection replaces the pending follower by an equal one
     private Mono<Boolean> follow(Place place, LockQueue queue, LockNode previous) {
         String path = place.container() + "/" + previous.name();
-        Follower follower = new Follower(place, queue);
-        followers.put(path, follower);
+        // Until this read replies, an older watch can report a deletion after a mark that a disconnection has hidden.
+        Follower pending = new Follower(place, queue).withRaisedToken();
+        followers.put(path, pending);
         return Mono.fromFuture(requests.read(path, true), true)
                 .map(there -> {
-                    if (there.isMarked()) {
-                        followers.replace(path, follower, follower.withRaisedToken());
+                    if (!there.isMarked()) {
+                        followers.computeIfPresent(
+                                path, (at, now) -> now == pending ? new Follower(place, queue) : now);
                     }
                     return true;
                 })
                 // If another watch on the node has reported the deletion, the place has been woken already.
-                .onErrorResume(NoNodeException.class, gone -> Mono.just(!followers.remove(path, follower)));
+                .onErrorResume(NoNodeException.class, gone -> Mono.just(!followers.remove(path, pending)));
     }
 
     /** Handles a change of the predecessor: the place gets its turn, or follows its current predecessor. */
