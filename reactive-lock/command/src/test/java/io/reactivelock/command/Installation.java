@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 
 /** The real launcher over the classes under test, laid out as in the zip. The zip itself is built after the tests. */
 final class Installation implements AutoCloseable {
+    final Path home;
     final Path launcher;
 
-    private final Path home;
     private final List<Process> started = new CopyOnWriteArrayList<>();
 
     /** A process, with its output and messages in files. */
@@ -60,13 +60,15 @@ final class Installation implements AutoCloseable {
 
     Installation(Path home) throws IOException {
         this.home = home;
-        launcher = Files.createDirectories(home.resolve("r lock/bin")).resolve("rlock");
+        launcher = Files.createDirectories(home.resolve("rlock/bin")).resolve("rlock");
         Files.copy(Path.of("src/main/dist/bin/rlock"), launcher, StandardCopyOption.COPY_ATTRIBUTES);
-        Path lib = Files.createDirectories(home.resolve("r lock/lib"));
+        Path lib = Files.createDirectories(home.resolve("rlock/lib"));
         List<String> jars = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             if (Files.isRegularFile(Path.of(entry))) {
-                jars.add(Path.of(entry).toUri().toString());
+                String jar = "library-" + jars.size() + ".jar";
+                Files.copy(Path.of(entry), lib.resolve(jar));
+                jars.add(jar);
             } else if (Files.isDirectory(Path.of(entry, "io"))) {
                 // The JVM archives no class from a folder.
                 String jar = "reactive-lock-" + jars.size() + ".jar";

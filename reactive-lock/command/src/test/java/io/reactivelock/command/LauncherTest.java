@@ -67,8 +67,8 @@ class LauncherTest {
     @Test
     @DisplayName("passes arguments, streams and the locale on unchanged, through links and with cron's variables")
     void isTransparent() throws IOException {
-        Files.createSymbolicLink(scene.folder.resolve("absolute"), installation.launcher);
-        Path link = Files.createSymbolicLink(scene.folder.resolve("relative"), Path.of("absolute"));
+        Files.createSymbolicLink(installation.home.resolve("absolute link"), installation.launcher);
+        Path link = Files.createSymbolicLink(installation.home.resolve("relative link"), Path.of("absolute link"));
         Path job = Files.writeString(scene.folder.resolve("job"), """
                 exec "$1" run "$2 ü" sh -c '
                   read -r line; printf "[%s]" "$LOCK_NAME" "${LC_ALL-unset}" "$line" "$@"; echo problem >&2; exit 3
