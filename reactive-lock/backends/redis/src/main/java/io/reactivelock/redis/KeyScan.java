@@ -1,7 +1,5 @@
 package io.reactivelock.redis;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
@@ -11,7 +9,6 @@ import io.lettuce.core.output.CommandOutput;
 import io.lettuce.core.protocol.AsyncCommand;
 import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
-import io.lettuce.core.protocol.ProtocolKeyword;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Finds lock names with SCAN. A pass has one round for each key pattern on each master. Its cursor names the set of a
- * Cluster's masters too: a SCAN cursor means nothing to another server, so a pass starts again if that set changes.
+ * Finds lock names with SCAN. A pass has one round for each key pattern on each master. Its cursor has a hash of
+ * the masters too: a SCAN cursor means nothing to another server, so a pass starts again after a failover.
  */
 final class KeyScan {
     /** The keys that one SCAN visits. Redis can exceed this by the rest of one hash bucket. */
@@ -61,9 +58,10 @@ final class KeyScan {
                 Integer.parseUnsignedInt(parts.group(1), 16), Integer.parseInt(parts.group(2)), parts.group(3));
     }
 
-    Mono<Step> step(StatefulConnection<String, String> connection, String prefix, Position asked) {
+    /** Runs one SCAN. The server id identifies a single master; a Cluster's connection knows its own masters. */
+    Mono<Step> step(StatefulConnection<String, String> connection, String serverId, String prefix, Position asked) {
         if (!(connection instanceof StatefulRedisClusterConnection<String, String> cluster)) {
-            return scan(connection, prefix, validate(asked, 0, 1), 1);
+            return scan(connection, prefix, validate(asked, serverId.hashCode(), 1), 1);
         }
         List<String> masters = cluster.getPartitions().stream()
                 .filter(node -> node.getRole().isUpstream() && !node.hasNoSlots())
@@ -110,20 +108,9 @@ final class KeyScan {
                 .add(ScriptFormat.bytes(glob))
                 .add("COUNT")
                 .add(KEYS_PER_STEP);
-        var command = new AsyncCommand<>(new Command<>(OnMaster.SCAN, new ScanReply(), args));
+        var command = new AsyncCommand<>(new Command<>(MasterRead.SCAN, new ScanReply(), args));
         server.dispatch(command);
         return command;
-    }
-
-    /** A connection with {@code ReadFrom} would send Lettuce's own SCAN to a replica. */
-    @SuppressWarnings("deprecation") // the name() of an enum implements a deprecated method
-    private enum OnMaster implements ProtocolKeyword {
-        SCAN;
-
-        @Override
-        public byte[] getBytes() {
-            return name().getBytes(US_ASCII);
-        }
     }
 
     /**

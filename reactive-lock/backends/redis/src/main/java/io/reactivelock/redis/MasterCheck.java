@@ -5,7 +5,6 @@ import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.api.StatefulConnection;
-import io.lettuce.core.protocol.CommandType;
 import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -53,16 +52,19 @@ final class MasterCheck implements RedisConnectionStateListener {
 
     /** Emits whether the server answers and is not known to be a replica. Never fails. */
     static Mono<Boolean> reachesMaster(StatefulConnection<String, String> connection) {
-        return isReplica(connection).map(replica -> !replica).onErrorReturn(false);
+        return replication(connection).map(info -> !isReplica(info)).onErrorReturn(false);
     }
 
-    /** Emits whether the server says that it is a replica. Fails if it does not answer. */
-    static Mono<Boolean> isReplica(StatefulConnection<String, String> connection) {
+    /** Emits the server's {@code INFO replication}, or an empty string if it refuses. Fails if it does not answer. */
+    static Mono<String> replication(StatefulConnection<String, String> connection) {
         return RedisScript.send(
-                        connection, CommandType.INFO, () -> RedisScript.args().add("replication"))
-                .map(replication -> replication.contains("role:slave"))
-                .defaultIfEmpty(false)
-                .onErrorReturn(RedisCommandExecutionException.class, false);
+                        connection, MasterRead.INFO, () -> RedisScript.args().add("replication"))
+                .defaultIfEmpty("")
+                .onErrorReturn(RedisCommandExecutionException.class, "");
+    }
+
+    static boolean isReplica(String replication) {
+        return replication.contains("role:slave");
     }
 
     /** Starts to check a connection. Call it before the first command is sent. */
@@ -107,7 +109,7 @@ final class MasterCheck implements RedisConnectionStateListener {
     private void ask(StatefulConnection<String, String> connection) {
         CompletableFuture<Role> answer = new CompletableFuture<>();
         replace(answer);
-        RedisScript.send(connection, CommandType.INFO, () -> RedisScript.args().add("replication"))
+        RedisScript.send(connection, MasterRead.INFO, () -> RedisScript.args().add("replication"))
                 .map(MasterCheck::parseRole)
                 .onErrorResume(e -> Mono.just(e instanceof RedisCommandExecutionException ? Role.MASTER : Role.UNKNOWN))
                 .subscribe(answer::complete);
@@ -124,7 +126,7 @@ final class MasterCheck implements RedisConnectionStateListener {
     }
 
     private static Role parseRole(String replication) {
-        boolean writable = replication.contains("role:slave") && replication.contains("slave_read_only:0");
+        boolean writable = isReplica(replication) && replication.contains("slave_read_only:0");
         return writable ? Role.WRITABLE_REPLICA : Role.MASTER;
     }
 

@@ -15,7 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,7 @@ final class RedisDirectory implements LockDirectory, LockListing {
     private static final RedisScript PERMITS = script("", "directory-permits.lua");
     private static final Template<String> INSPECT = Template.of("inspect", RedisDirectory::description);
     private static final Template<String> LIST = Template.of("list", RedisDirectory::description);
+    private static final Pattern REPLICATION_ID = Pattern.compile("master_replid:\\w+");
 
     /** The most names that a step reads at once. Other commands on the connection wait for no more than these. */
     private static final int READS_IN_FLIGHT = 200;
@@ -67,7 +70,7 @@ final class RedisDirectory implements LockDirectory, LockListing {
     @Override
     public Mono<ListedLock> inspect(String name) {
         Mono<ListedLock> read = read(INSPECT, name);
-        return onMaster(name, connection -> Mono.just(connection)).then(read);
+        return onMaster(name, (connection, info) -> Mono.empty()).then(read);
     }
 
     @Override
@@ -80,7 +83,7 @@ final class RedisDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         Objects.requireNonNull(prefix, "prefix");
         KeyScan.Position from = scan.position(cursor);
-        return onMaster(RedisErrors.NO_LOCK, connection -> scan.step(connection, prefix, from))
+        return onMaster(RedisErrors.NO_LOCK, (connection, info) -> scan.step(connection, serverId(info), prefix, from))
                 .flatMap(step -> Flux.fromIterable(step.names())
                         .flatMap(name -> read(LIST, name), READS_IN_FLIGHT)
                         .collectList()
@@ -107,26 +110,33 @@ final class RedisDirectory implements LockDirectory, LockListing {
         return LockCommand.ofOperator(batcher, template, name).map(line -> parse(name, line));
     }
 
-    /** Refuses a replica, which would answer reads with old data. In a Cluster, the keys lead to their masters. */
-    private <T> Mono<T> onMaster(String name, Function<StatefulConnection<String, String>, Mono<T>> call) {
+    /** Runs a call with the connection and the server's {@code INFO replication}, unless that server is a replica. */
+    private <T> Mono<T> onMaster(String name, BiFunction<StatefulConnection<String, String>, String, Mono<T>> call) {
         LazyConnection<?> commands = connections.commands;
         return commands.get()
                 .flatMap(opened ->
-                        commands.watch(opened, requireMaster(opened).then(Mono.defer(() -> call.apply(opened)))))
+                        commands.watch(opened, requireMaster(opened).flatMap(info -> call.apply(opened, info))))
                 .onErrorMap(e -> RedisErrors.map(name, commands.server(), e));
     }
 
-    private Mono<Void> requireMaster(StatefulConnection<String, String> connection) {
+    /** A replica would answer reads with old data. In a Cluster, the keys lead to their masters. */
+    private Mono<String> requireMaster(StatefulConnection<String, String> connection) {
         Throwable refusal = connections.commandsMaster.refusal(connection);
         if (refusal != null) {
             return Mono.error(refusal);
         }
         if (connections.topology == RedisTopology.CLUSTER) {
-            return Mono.empty();
+            return Mono.just("");
         }
-        return MasterCheck.isReplica(connection)
-                .filter(Boolean::booleanValue)
-                .flatMap(replica -> Mono.error(new RedisCommandExecutionException("READONLY it is a replica")));
+        return MasterCheck.replication(connection)
+                .filter(info -> !MasterCheck.isReplica(info))
+                .switchIfEmpty(Mono.error(() -> new RedisCommandExecutionException("READONLY it is a replica")));
+    }
+
+    /** Returns a text that changes with a failover or a restart. Behind a proxy, each shard would give another. */
+    private String serverId(String replication) {
+        Matcher id = REPLICATION_ID.matcher(replication);
+        return batcher.keys.topology() == RedisTopology.ONE_MASTER && id.find() ? id.group() : "";
     }
 
     private static @Nullable String description(String reply, int from, int to) {

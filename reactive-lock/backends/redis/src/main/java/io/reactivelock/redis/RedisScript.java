@@ -11,6 +11,7 @@ import io.lettuce.core.protocol.AsyncCommand;
 import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
+import io.lettuce.core.protocol.ProtocolKeyword;
 import io.lettuce.core.protocol.RedisCommand;
 import java.io.IOException;
 import java.io.InputStream;
@@ -82,7 +83,7 @@ final class RedisScript {
     /** Sends a command at every subscription. A cancellation withdraws a command that Lettuce has not written yet. */
     static Mono<String> send(
             StatefulConnection<String, String> connection,
-            CommandType type,
+            ProtocolKeyword type,
             Supplier<CommandArgs<String, String>> args) {
         return Mono.fromFuture(() -> dispatch(connection, type, args.get(), StringCodec.UTF8));
     }
@@ -95,7 +96,7 @@ final class RedisScript {
      */
     static AsyncCommand<String, String, String> dispatch(
             StatefulConnection<String, String> connection,
-            CommandType type,
+            ProtocolKeyword type,
             CommandArgs<String, String> args,
             StringCodec replyCodec) {
         AsyncCommand<String, String, String> command =

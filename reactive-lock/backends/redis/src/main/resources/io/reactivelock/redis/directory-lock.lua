@@ -32,7 +32,7 @@ return function(key)
     remaining = ttl - retention * 1000,
   }
 
-  -- The holder may have released an earlier grant. That must not answer the release of this one. (C2)
+  -- The holder may have released an earlier grant. Its memory must not answer this grant's release. (C2)
   function lock.replace(_, successor)
     local memory = released_by == sub(holder, 1, 3) and NO_HOLDER or released_by
     tools.overwrite(key, token .. '-' .. memory .. tools.bytes(successor) .. sub(rest, 17), key .. ':wait')

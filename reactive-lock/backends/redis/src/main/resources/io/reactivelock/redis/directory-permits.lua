@@ -46,7 +46,7 @@ return function(key)
   end
   local leases = memory + 16
 
-  -- The holder may have released an earlier grant. That must not answer the release of this one. (C2)
+  -- The holder may have released an earlier grant. Its memory must not answer this grant's release. (C2)
   function lock.replace(hold, successor)
     local holder, released_by = tools.bytes(hold.holder), sub(value, memory, leases - 1)
     tools.overwrite(key, sub(value, 1, memory - 1) .. (released_by == holder and NO_HOLDER or released_by)
@@ -56,7 +56,7 @@ return function(key)
     end
   end
 
-  -- A release ends the holder's first lease. Two revoked grants of one holder share a stand-in, so this one goes first.
+  -- A release ends the first lease of a holder, and two revoked grants can share a stand-in. So this lease goes first.
   function lock.release(hold)
     local reordered = sub(value, 1, leases - 1) .. sub(value, hold.from, hold.to - 1)
       .. sub(value, leases, hold.from - 1) .. sub(value, hold.to)

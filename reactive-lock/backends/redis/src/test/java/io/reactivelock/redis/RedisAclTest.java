@@ -1,8 +1,11 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.redis.DirectoryCalls.hold;
+import static io.reactivelock.redis.DirectoryCalls.pass;
 import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
+import static io.reactivelock.redis.RedisFixture.get;
 import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static io.reactivelock.redis.RenewalProbe.until;
@@ -19,6 +22,10 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,8 +98,7 @@ class RedisAclTest {
     @DisplayName("a bridge needs the keys of the legacy prefix, and no further command")
     void bridge() throws IOException {
         permit(Stream.concat(rules(), Stream.of("~old:*")).toList());
-        RedisLockBackend bridge = RedisLockBackend.create("redis://locks:secret@" + server.host() + ":" + server.port())
-                .legacyKeyPrefix("old");
+        RedisLockBackend bridge = userBackend().legacyKeyPrefix("old");
         Holder first = holder();
         Holder second = holder();
 
@@ -105,6 +111,68 @@ class RedisAclTest {
                 .block(PATIENCE);
 
         assertThat(refused()).isSubsetOf(OPTIONAL);
+    }
+
+    @Test
+    @DisplayName("O1: the documented viewer, who cannot write, can inspect and list")
+    void viewer() throws IOException {
+        permit(documented("(?s).*ACL SETUSER viewer ([^`]+)```.*").toList());
+        RedisLockBackend owner = RedisLockBackend.create(admin);
+        RedisLockBackend viewer = userBackend();
+        List<LockBackend> viewed = kinds(viewer);
+        kinds(owner).forEach(backend -> contend(backend, "a"));
+        get(owner.notes().orElseThrow().write("a", 1, "text", PATIENCE));
+
+        for (LockBackend backend : viewed) {
+            assertThat(pass(backend, "")).containsExactly("a");
+            assertThat(get(backend.directory().orElseThrow().inspect("a")).waiting())
+                    .isOne();
+        }
+        assertThat(get(viewer.notes().orElseThrow().read("a")).text()).isEqualTo("text");
+        assertThat(refused()).isSubsetOf(OPTIONAL);
+        Mono.when(owner.close(), viewer.close()).block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("O3: a revocation needs no further permission, and works on a server that is out of memory")
+    void operator() throws IOException {
+        permit(Stream.concat(rules(), Stream.of("+zrange")).toList());
+        RedisLockBackend operator = userBackend();
+        kinds(operator).forEach(backend -> contend(backend, "a"));
+
+        redis.configSet("maxmemory", "1");
+        try {
+            for (LockBackend backend : kinds(operator)) {
+                LockDirectory directory = backend.directory().orElseThrow();
+                ListedHold hold = hold(directory, "a");
+                assertThat(get(directory.revoke("a", hold))).isTrue();
+                directory.release("a", hold).block(PATIENCE);
+                assertThat(get(directory.revoke("a", hold))).isFalse();
+            }
+        } finally {
+            redis.configSet("maxmemory", "0");
+        }
+        assertThat(refused()).isSubsetOf(OPTIONAL);
+        operator.close().block(PATIENCE);
+    }
+
+    private static RedisLockBackend userBackend() {
+        return RedisLockBackend.create("redis://locks:secret@" + server.host() + ":" + server.port());
+    }
+
+    private static List<LockBackend> kinds(RedisLockBackend backend) {
+        return List.of(
+                backend,
+                backend.permits().orElseThrow(),
+                backend.keyPrefix("lock:new").legacyKeyPrefix("lock:old"));
+    }
+
+    private static void contend(LockBackend backend, String name) {
+        for (int i = 0; i < 2; i++) {
+            get(backend.waitQueue()
+                    .orElseThrow()
+                    .enqueue(new AcquireCommand(name, holder(), PATIENCE, 0, 1), PATIENCE));
+        }
     }
 
     @ParameterizedTest
@@ -162,7 +230,7 @@ class RedisAclTest {
 
     private static LockClient client() {
         return LockClient.create(
-                RedisLockBackend.create("redis://locks:secret@" + server.host() + ":" + server.port()),
+                userBackend(),
                 LockClientOptions.defaults()
                         .backOff(Duration.ofMillis(20), Duration.ofMillis(100)) // also speeds up the heartbeats
                         .disposeTimeout(Duration.ofMillis(100)));

@@ -1,5 +1,7 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.redis.DirectoryCalls.hold;
+import static io.reactivelock.redis.DirectoryCalls.pass;
 import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.await;
@@ -14,7 +16,9 @@ import io.reactivelock.Holder;
 import io.reactivelock.Permits;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.RedisServer;
@@ -39,7 +43,7 @@ class RedisDeclaredKeysTest {
     private static final Duration LONG = Duration.ofMinutes(10);
 
     @Test
-    @DisplayName("locks, heartbeats, permits, notes and the bridge touch declared keys only")
+    @DisplayName("locks, heartbeats, permits, notes, the directory and the bridge touch declared keys only")
     void oneMaster() throws IOException {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
@@ -122,6 +126,11 @@ class RedisDeclaredKeysTest {
         backend.ping().then(queue.leave(name, holders.get(4))).block(PATIENCE);
         assertRenews(backend, List.of(renewal(name, holders.get(0))));
         assertThat(get(backend.release(name, holders.get(0)))).isTrue();
+        LockDirectory directory = backend.directory().orElseThrow();
+        assertThat(pass(backend, name)).contains(name);
+        ListedHold hold = hold(directory, name);
+        assertThat(get(directory.revoke(name, hold))).isTrue();
+        directory.release(name, hold).block(PATIENCE);
         queue.heartbeat().ifPresent(heartbeat -> {
             fixture.expire(name);
             fixture.fallSilent(fixture.backend, name);

@@ -11,6 +11,7 @@ import static io.reactivelock.redis.RedisFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.DefaultClientResources;
@@ -19,18 +20,24 @@ import io.netty.util.HashedWheelTimer;
 import io.netty.util.Timer;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
+import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.NetworkFaultContract;
 import io.reactivelock.testservers.RedisExtension;
+import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -212,8 +219,7 @@ class RedisFaultTest implements NetworkFaultContract {
     void lostGrantExpires() {
         proxy.swallowReplies();
         long requests = proxy.requestBytes();
-        Disposable attempt = backend.tryAcquire(
-                        new io.reactivelock.spi.AcquireCommand("a", holder(), Duration.ofMillis(200), 0, 1))
+        Disposable attempt = backend.tryAcquire(new AcquireCommand("a", holder(), Duration.ofMillis(200), 0, 1))
                 .subscribe();
         proxy.whenRequestBytes(requests + 1).block(PATIENCE);
         await("the lock was granted", () -> fixture.redis().exists(fixture.lockKey("a")) == 1);
@@ -245,5 +251,55 @@ class RedisFaultTest implements NetworkFaultContract {
                 .verify(PATIENCE);
 
         assertThat(results).hasSize(250).allMatch(RenewalResult.Renewed.class::isInstance);
+    }
+
+    @Test
+    @Tag("nightly")
+    @DisplayName("O2: a step whose reply is cut off after any byte is repeated, and reports the right locks")
+    void stepCut() {
+        try (RedisServer server = RedisServer.start();
+                TcpProxy own = TcpProxy.to(server.host(), server.port())) {
+            RedisClient operator = RedisClient.create(RESOURCES, RedisURI.create(own.host(), own.port()));
+            LockBackend small = RedisLockBackend.polling(operator.connect(), "lock");
+            for (String name : List.of("a", "b")) {
+                token(get(small.tryAcquire(new AcquireCommand(name, holder(), Duration.ofHours(1), 0, 1))));
+            }
+            Mono<ListedPage> step =
+                    small.directory().orElseThrow().listing().orElseThrow().list("", null);
+            get(step);
+            List<Throwable> failures = new CopyOnWriteArrayList<>();
+            long before = own.replyBytes();
+            get(step);
+
+            for (long n = own.replyBytes() - before; n > 0; n--) {
+                own.cutAfterReplyBytes(n, Cut.FIN);
+                ListedPage page = get(untilAnswered(step.doOnError(failures::add)));
+                own.heal();
+                assertThat(page.next()).isNull();
+                assertThat(page.locks()).extracting(ListedLock::name).containsExactlyInAnyOrder("a", "b");
+            }
+            RedisFixture.shutdownAfterCuts(operator);
+            assertThat(failures).as("only the connection fails").allMatch(e -> e.getCause() instanceof RedisException);
+        }
+    }
+
+    @Test
+    @DisplayName("O2: a renewal does not wait for a step")
+    void renewalPassesAStep() {
+        Holder holder = holder();
+        token(get(backend.tryAcquire(new AcquireCommand("a", holder, Duration.ofHours(1), 0, 1))));
+        proxy.connections().get(0).holdReplies(); // the connection for commands opens first
+        CompletableFuture<ListedPage> step = backend.directory()
+                .orElseThrow()
+                .listing()
+                .orElseThrow()
+                .list("", null)
+                .toFuture();
+
+        assertThat(get(backend.renew(List.of(renewal("a", holder))).single()))
+                .isInstanceOf(RenewalResult.Renewed.class);
+
+        assertThat(step).isNotCompleted();
+        step.cancel(true);
     }
 }

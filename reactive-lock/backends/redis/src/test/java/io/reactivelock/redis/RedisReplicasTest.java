@@ -1,5 +1,9 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.redis.DirectoryCalls.hold;
+import static io.reactivelock.redis.DirectoryCalls.names;
+import static io.reactivelock.redis.DirectoryCalls.pass;
+import static io.reactivelock.redis.DirectoryCalls.steps;
 import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.await;
@@ -11,14 +15,22 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.KillArgs;
+import io.lettuce.core.ReadFrom;
+import io.lettuce.core.RedisURI;
 import io.lettuce.core.cluster.RedisClusterClient;
+import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.masterreplica.MasterReplica;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockListing;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.testservers.RedisServer;
 import java.time.Duration;
@@ -64,6 +76,47 @@ class RedisReplicasTest {
         assertThat(get(backend(PATIENCE).tryAcquire(command("a", holder())))).isInstanceOf(Granted.class);
         assertThat(get(backend(PATIENCE).enqueue(command("b", holder()), CHECK)))
                 .isInstanceOf(Granted.class);
+    }
+
+    @Test
+    @DisplayName("O1: the directory refuses a replica, and reads the master on a connection that prefers replicas")
+    void directory() {
+        get(backend(PATIENCE).tryAcquire(new AcquireCommand("a", holder(), PATIENCE, 0, 1)));
+        try (var direct = fixture.client.connect(RedisURI.create(replica.uri()));
+                var preferring =
+                        MasterReplica.connect(fixture.client, StringCodec.UTF8, RedisURI.create(master.uri()))) {
+            LockBackend misled = RedisLockBackend.polling(direct, fixture.prefix);
+            assertThatThrownBy(() -> pass(misled, "")).hasMessageContaining("is a replica");
+            assertThatThrownBy(() -> hold(misled.directory().orElseThrow(), "a"))
+                    .hasMessageContaining("is a replica");
+
+            preferring.setReadFrom(ReadFrom.REPLICA);
+            assertThat(pass(RedisLockBackend.polling(preferring, fixture.prefix), ""))
+                    .containsExactly("a");
+            assertThat(direct.sync().info("commandstats")).doesNotContain("cmdstat_scan");
+        }
+    }
+
+    @Test
+    @DisplayName("O2: a pass starts again on a promoted replica, and still finds every lock")
+    void passAcrossFailover() {
+        RedisLockBackend replicated = backend(PATIENCE);
+        int count = 2 * KeyScan.KEYS_PER_STEP;
+        Flux.range(0, count)
+                .flatMap(i -> replicated.tryAcquire(new AcquireCommand("n" + i, holder(), Duration.ofHours(1), 0, 1)))
+                .blockLast(PATIENCE);
+        ListedPage first =
+                get(replicated.directory().orElseThrow().listing().orElseThrow().list("", null));
+
+        try (var promoted = fixture.client.connect(RedisURI.create(replica.uri()))) {
+            promoted.sync().replicaofNoOne();
+            LockListing listing = RedisLockBackend.polling(promoted, fixture.prefix)
+                    .directory()
+                    .orElseThrow()
+                    .listing()
+                    .orElseThrow();
+            assertThat(get(names(steps(listing, "", Mono.just(first))))).hasSize(count);
+        }
     }
 
     @Test
