@@ -2,9 +2,12 @@
  * A web page that shows the locks of a store, and can free one.
  *
  * <pre>{@code
- * LockPage page = LockPage.create(LockOperations.create(backend).guard(guard), "Redis at locks-1");
- * LockPageServer server = LockPageServer.start(page);
- * System.out.println(server.uri());
+ * LockPageServer serve() throws IOException {
+ *     LockPage page = LockPage.create(LockOperations.create(backend).guard(guard), "Redis at locks-1");
+ *     LockPageServer server = LockPageServer.start(page);
+ *     System.out.println(server.uri());
+ *     return server;
+ * }
  * }</pre>
  *
  * <p>{@link io.reactivelock.operate.page.LockPage} depends on no HTTP library, so any server can host it.

@@ -1,0 +1,11 @@
+import io.reactivelock.*;
+import io.reactivelock.fencing.*;
+import io.reactivelock.operate.*;
+import io.reactivelock.operate.page.*;
+import io.reactivelock.spi.*;
+import java.io.IOException;
+
+abstract class Preamble {
+    LockBackend backend;
+    FencingGuard guard;
+}
