@@ -27,6 +27,8 @@ final class RevokeCommand implements Command {
             Option.valued("--resource", "NAME", "a resource to fence off, repeatable; default: the lock name");
     private static final Option NOW =
             Option.flag("--now", "frees the lock at once even without a fence; only for a dead holder");
+    private static final Option AFTER_LEASE =
+            Option.flag("--after-lease", "waits for the end of the lease even with a fence");
 
     @Override
     public String name() {
@@ -45,7 +47,7 @@ final class RevokeCommand implements Command {
 
     @Override
     public List<Option> options() {
-        return List.of(REASON, YES, FROM, RESOURCE, NOW);
+        return List.of(REASON, YES, FROM, RESOURCE, NOW, AFTER_LEASE);
     }
 
     /** One grant, and the entry that it belongs to. */
@@ -62,21 +64,28 @@ final class RevokeCommand implements Command {
         if (arguments.has(RESOURCE) && !stores.hasGuard()) {
             throw Failure.usage("--resource needs a guard; set RLOCK_FENCE or --fence");
         }
+        if (arguments.has(NOW) && arguments.has(AFTER_LEASE)) {
+            throw Failure.usage("--now and --after-lease exclude each other");
+        }
 
         Target target = find(stores.operations(), name, from);
         Revocation revocation = Revocation.of(name, target.hold.holder(), target.hold.token(), reason)
                 .by(operator())
                 .resources(resources);
         if (!arguments.has(YES)) {
-            confirm(target, resources, arguments.has(NOW), terminal);
+            confirm(target, resources, arguments, terminal);
         }
 
+        if (arguments.has(NOW)) {
+            revocation = revocation.withoutWaiting();
+        } else if (arguments.has(AFTER_LEASE)) {
+            revocation = revocation.afterLease();
+        }
+
+        // A holder that meets the fence can release its lock before the take-over. That is a success too.
         boolean revoked = false;
-        for (RevokeStep step : target.found
-                .source()
-                .revoke(arguments.has(NOW) ? revocation.withoutWaiting() : revocation)
-                .toIterable()) {
-            revoked |= step.kind() == RevokeStep.Kind.TAKEN_OVER;
+        for (RevokeStep step : target.found.source().revoke(revocation).toIterable()) {
+            revoked |= step.kind() != RevokeStep.Kind.ENDED && step.kind() != RevokeStep.Kind.CHECKED;
             print(step, arguments.has(Main.JSON), terminal);
         }
         return revoked ? Exit.OK : Exit.NO;
@@ -114,7 +123,7 @@ final class RevokeCommand implements Command {
         return hold.holder().equals(holder) || hold.holder().equals(named.standIn());
     }
 
-    private static void confirm(Target target, List<String> resources, boolean now, Terminal terminal) {
+    private static void confirm(Target target, List<String> resources, Arguments arguments, Terminal terminal) {
         LockOperations source = target.found.source();
         LockText text = new LockText(source);
         text.details(target.found).forEach(terminal.err()::println);
@@ -125,7 +134,7 @@ final class RevokeCommand implements Command {
             terminal.err().println(LockText.fenceLine(resource, fence));
         }
         terminal.err().println();
-        terminal.err().println(plan(fenced, now, target.hold));
+        terminal.err().println(plan(fenced, arguments, target.hold));
         terminal.err().print("Revoke the lock of " + text.holderOf(target.hold) + "? [y/N] ");
         terminal.err().flush();
 
@@ -135,15 +144,15 @@ final class RevokeCommand implements Command {
         }
     }
 
-    private static String plan(boolean fenced, boolean now, ListedHold hold) {
-        if (fenced) {
-            return "The fence will reject this holder's guarded writes. The lock is then freed at once.";
+    private static String plan(boolean fenced, Arguments arguments, ListedHold hold) {
+        String fence = fenced
+                ? "The fence will reject this holder's guarded writes. "
+                : "Warning: no fence stops this holder. ";
+        if (arguments.has(NOW) || (fenced && !arguments.has(AFTER_LEASE))) {
+            return fence + "The lock is freed at once, so other work of this holder can overlap with the next holder.";
         }
-        return "Warning: no fence stops this holder. "
-                + (now
-                        ? "It can go on working beside the next holder."
-                        : "The lock stays taken until its lease would have ended, about "
-                                + LockText.time(hold.remaining()) + " from now.");
+        return fence + "The lock stays taken until its lease would have ended, about " + LockText.time(hold.remaining())
+                + " from now.";
     }
 
     private static void print(RevokeStep step, boolean json, Terminal terminal) {

@@ -22,23 +22,24 @@ public final class Revocation {
     private final String reason;
     private final String operator;
     private final List<String> resources;
-    private final boolean waits;
+    private final Wait wait;
+
+    /** When a revocation waits for the end of the lease. */
+    private enum Wait {
+        NEVER,
+        WITHOUT_A_FENCE,
+        ALWAYS
+    }
 
     private Revocation(
-            String name,
-            Holder holder,
-            long token,
-            String reason,
-            String operator,
-            List<String> resources,
-            boolean waits) {
+            String name, Holder holder, long token, String reason, String operator, List<String> resources, Wait wait) {
         this.name = name;
         this.holder = holder;
         this.token = token;
         this.reason = reason;
         this.operator = operator;
         this.resources = resources;
-        this.waits = waits;
+        this.wait = wait;
     }
 
     /**
@@ -58,7 +59,7 @@ public final class Revocation {
                 line("reason", reason),
                 "an operator",
                 List.of(name),
-                true);
+                Wait.WITHOUT_A_FENCE);
     }
 
     /**
@@ -68,7 +69,7 @@ public final class Revocation {
      * @return the new request
      */
     public Revocation by(String operator) {
-        return new Revocation(name, holder, token, reason, line("operator", operator), resources, waits);
+        return new Revocation(name, holder, token, reason, line("operator", operator), resources, wait);
     }
 
     /**
@@ -89,7 +90,7 @@ public final class Revocation {
                         + " characters, but had " + resource.length());
             }
         }
-        return new Revocation(name, holder, token, reason, operator, List.copyOf(resources), waits);
+        return new Revocation(name, holder, token, reason, operator, List.copyOf(resources), wait);
     }
 
     /**
@@ -99,7 +100,17 @@ public final class Revocation {
      * @return the new request
      */
     public Revocation withoutWaiting() {
-        return new Revocation(name, holder, token, reason, operator, resources, false);
+        return new Revocation(name, holder, token, reason, operator, resources, Wait.NEVER);
+    }
+
+    /**
+     * Returns a request that keeps the lock taken until the lease would have ended, even with a fence. Use it if the
+     * holder also has effects that no guard stops, such as e-mails.
+     *
+     * @return the new request
+     */
+    public Revocation afterLease() {
+        return new Revocation(name, holder, token, reason, operator, resources, Wait.ALWAYS);
     }
 
     String name() {
@@ -126,8 +137,8 @@ public final class Revocation {
         return resources;
     }
 
-    boolean waits() {
-        return waits;
+    boolean waits(boolean fenced) {
+        return wait == Wait.ALWAYS || (wait == Wait.WITHOUT_A_FENCE && !fenced);
     }
 
     private static String line(String what, String text) {

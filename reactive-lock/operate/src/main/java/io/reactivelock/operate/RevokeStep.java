@@ -26,7 +26,7 @@ public record RevokeStep(Kind kind, String message) {
         FENCED,
         /** A warning: no fence stops the holder's writes. */
         UNFENCED,
-        /** The grant had ended already, so nothing was taken from any holder. */
+        /** The grant has ended without a take-over. As the first step, this means that nothing was changed. */
         ENDED,
         /** The holder has lost the lock, which stays taken. */
         TAKEN_OVER,

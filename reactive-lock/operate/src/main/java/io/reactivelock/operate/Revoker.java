@@ -53,12 +53,20 @@ final class Revoker {
     }
 
     private Flux<RevokeStep> revoke(ListedHold hold) {
+        // Logged first, because the fence alone can abort the holder's work.
+        LOG.warn(
+                "lock '{}': {} revokes token {} of holder {}: {}",
+                name,
+                revocation.operator(),
+                revocation.token(),
+                revocation.holder(),
+                revocation.reason());
         AtomicBoolean fenced = new AtomicBoolean(true);
         Flux<RevokeStep> fences = Flux.fromIterable(revocation.resources())
                 .concatMap(this::fenceOff, 0)
                 .doOnNext(step -> fenced.compareAndSet(true, step.kind() == Kind.FENCED));
         return fences.concatWith(repeated(store.revoke(name, hold))
-                .flatMapMany(taken -> taken ? free(hold, fenced.get()) : Mono.just(ended())));
+                .flatMapMany(taken -> taken ? free(hold, fenced.get()) : report().thenReturn(ended())));
     }
 
     private Mono<RevokeStep> fenceOff(String resource) {
@@ -73,17 +81,10 @@ final class Revoker {
     }
 
     private Flux<RevokeStep> free(ListedHold hold, boolean fenced) {
-        LOG.warn(
-                "lock '{}': {} revoked token {} of holder {}: {}",
-                name,
-                revocation.operator(),
-                revocation.token(),
-                revocation.holder(),
-                revocation.reason());
         return Flux.concat(
                 Mono.just(new RevokeStep(Kind.TAKEN_OVER, "The holder has lost the lock.")),
                 report(),
-                fenced || !revocation.waits() ? Mono.empty() : endOfLease(),
+                revocation.waits(fenced) ? endOfLease() : Mono.empty(),
                 repeated(store.release(name, hold)).thenReturn(new RevokeStep(Kind.RELEASED, "The lock is released.")));
     }
 
@@ -107,12 +108,19 @@ final class Revoker {
 
     private Mono<RevokeStep> check() {
         return repeated(store.inspect(name))
-                .map(Revoker::describe)
+                .map(this::describe)
                 .defaultIfEmpty("The lock is free.")
                 .map(state -> new RevokeStep(Kind.CHECKED, state));
     }
 
-    private static String describe(ListedLock lock) {
+    private String describe(ListedLock lock) {
+        if (lock.holds().stream().anyMatch(hold -> isTarget(hold) && !hold.isRevoked())) {
+            throw new LockBackendException(
+                    name,
+                    LockBackendException.Kind.TRANSIENT,
+                    "the holder has its grant again, after a failover or a renewal by an older client; revoke again",
+                    null);
+        }
         if (lock.holds().isEmpty()) {
             return "The lock is free, and its queue has " + lock.waiting() + " entries.";
         }
@@ -129,11 +137,15 @@ final class Revoker {
 
     /** Returns the grant to revoke, also if an earlier run has taken it over. */
     private Mono<ListedHold> currentHold() {
-        ListedHold seen = new ListedHold(revocation.holder(), 1, revocation.token(), Duration.ZERO, null);
         return repeated(store.inspect(name))
                 .flatMapIterable(ListedLock::holds)
-                .filter(hold -> hold.token() == seen.token() && hold.standIn().equals(seen.standIn()))
+                .filter(this::isTarget)
                 .next();
+    }
+
+    private boolean isTarget(ListedHold hold) {
+        ListedHold seen = new ListedHold(revocation.holder(), 1, revocation.token(), Duration.ZERO, null);
+        return hold.token() == seen.token() && hold.standIn().equals(seen.standIn());
     }
 
     private static <T> Mono<T> repeated(Mono<T> request) {

@@ -81,6 +81,51 @@ class LockOperationsTest {
     }
 
     @Test
+    @DisplayName("O6: an operator can wait for the end of the lease despite a fence")
+    void waitsDespiteAFence() {
+        start(operations.guard(fences("job")).revoke(scene.revocation().afterLease()));
+        assertThat(steps).containsExactly(Kind.FENCED, Kind.TAKEN_OVER, Kind.WAITING);
+    }
+
+    @Test
+    @DisplayName("O7: a revocation is noted if the holder meets the fence and releases before the take-over")
+    void notesARevocationThatTheHolderFinished() {
+        Flux<RevokeStep> revocation = operations
+                .guard(fences("job"))
+                .revoke(scene.revocation())
+                .doOnNext(step -> server.release("job", scene.token().holder()).subscribe());
+        assertThat(Scene.kinds(revocation)).containsExactly(Kind.FENCED, Kind.ENDED, Kind.CHECKED);
+        assertThat(operations.events().block()).hasSize(1);
+    }
+
+    @Test
+    @DisplayName("O5: the check fails if the store has lost the revocation")
+    void noticesALostRevocation() {
+        ListedLock held = operations.inspect("job").blockOptional().orElseThrow();
+        LockDirectory forgetful = new SilentDirectory() {
+            @Override
+            public Mono<ListedLock> inspect(String name) {
+                return Mono.just(held);
+            }
+
+            @Override
+            public Mono<Boolean> revoke(String name, ListedHold hold) {
+                return Mono.just(true);
+            }
+
+            @Override
+            public Mono<Void> release(String name, ListedHold hold) {
+                return Mono.empty();
+            }
+        };
+        LockOperations failedOver = LockOperations.create(with(Optional.of(forgetful)));
+        assertThatThrownBy(
+                        () -> Scene.kinds(failedOver.revoke(scene.revocation().withoutWaiting())))
+                .isInstanceOf(LockBackendException.class)
+                .hasMessageContaining("revoke again");
+    }
+
+    @Test
     @DisplayName("O5: a token that the store does not confirm raises no fence and frees nothing")
     void rejectsAnUnknownToken() {
         Revocation mistyped = Revocation.of("job", scene.token().holder(), Long.MAX_VALUE - 1, "a typo");
@@ -213,7 +258,7 @@ class LockOperationsTest {
         };
     }
 
-    private static final class SilentDirectory implements LockDirectory {
+    private static class SilentDirectory implements LockDirectory {
         @Override
         public Mono<ListedLock> inspect(String name) {
             return Mono.never();
