@@ -72,6 +72,12 @@
       <artifactId>mongo-java-server</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- optional: add this to test with MariaDB or MySQL -->
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- optional: add this to test with Hazelcast -->
     <dependency>
       <groupId>com.hazelcast</groupId>
@@ -92,6 +98,16 @@
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>r2dbc-postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb</groupId>
+      <artifactId>r2dbc-mariadb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.asyncer</groupId>
+      <artifactId>r2dbc-mysql</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

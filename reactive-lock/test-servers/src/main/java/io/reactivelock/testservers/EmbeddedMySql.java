@@ -1,0 +1,66 @@
+package io.reactivelock.testservers;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+
+/** A MariaDB or MySQL process on a loopback port, with small buffers and without waiting for the disk. */
+record EmbeddedMySql(int port, ServerProcess process) {
+    static EmbeddedMySql start(MySqlFlavour flavour, List<String> options) {
+        flavour.missingExecutable().ifPresent(reason -> {
+            throw new IllegalStateException(reason);
+        });
+        MySqlInstallation installation = MySqlInstallation.of(flavour);
+        return Ports.tryUntilFree(port -> {
+            Path directory = Files.createTempDirectory("reactive-lock-" + flavour.id() + "-");
+            installation.initialize(directory.resolve("data"));
+            return launch(installation, directory, port, options, Map.of());
+        });
+    }
+
+    /** Starts a server on the folder {@code data} of the directory, and waits until it answers. */
+    static EmbeddedMySql launch(
+            MySqlInstallation installation,
+            Path directory,
+            int port,
+            List<String> options,
+            Map<String, String> environment)
+            throws IOException {
+        List<String> command = installation.command(directory.resolve("data"));
+        command.addAll(List.of(
+                "--bind-address=127.0.0.1",
+                "--port=" + port,
+                // relative to the data directory, because the path of a socket has at most 103 characters on macOS
+                "--socket=socket",
+                "--performance-schema=OFF",
+                "--sync-binlog=0",
+                "--max-connections=400",
+                "--innodb-buffer-pool-load-at-startup=OFF",
+                installation.flavour() == MySqlFlavour.MYSQL ? "--mysqlx=OFF" : "--character-set-server=utf8mb4"));
+        command.addAll(options);
+        EmbeddedMySql server = new EmbeddedMySql(port, new ServerProcess(port, directory, command, environment));
+        server.awaitAnswer(directory);
+        return server;
+    }
+
+    MySqlDatabase root() {
+        return new MySqlDatabase("127.0.0.1", port, "mysql", "root", "");
+    }
+
+    /** Compares the data directory, because another JVM's server may have taken the port first. */
+    private void awaitAnswer(Path directory) throws IOException {
+        process.await(() -> {
+            try {
+                String data = root().run("SELECT @@datadir").get(0);
+                if (!data.contains(String.valueOf(directory.getFileName()))) {
+                    throw new IOException("another server has port " + port + ", with its data in " + data);
+                }
+            } catch (SQLException notYet) {
+                throw new IOException(notYet);
+            }
+        });
+    }
+}
