@@ -70,10 +70,12 @@ class OperatorCommandsTest {
         take(name + ":a\u202e", LONG);
         take(name + ":b", LONG);
         take(name + ":c", LONG);
-        backend.waitQueue()
-                .orElseThrow()
-                .enqueue(command(name + ":c", LONG), LONG)
-                .block(PATIENCE);
+        for (String awaited : List.of(":c", ":c", ":a\u202e")) {
+            backend.waitQueue()
+                    .orElseThrow()
+                    .enqueue(command(name + awaited, LONG), LONG)
+                    .block(PATIENCE);
+        }
 
         Call two = new Call("", "ls", "--limit", "2", name);
         assertThat(two.code()).isZero();
@@ -84,10 +86,11 @@ class OperatorCommandsTest {
         Call waiting = new Call("", "ls", "--waiting", "--json", name);
         assertThat(waiting.code()).isZero();
         assertThat(waiting.out().lines())
-                .singleElement()
+                .hasSize(2)
+                .first()
                 .asString()
                 .startsWith("{\"name\":\"" + name + ":c\",\"kind\":\"lock\"")
-                .contains("\"waiting\":1");
+                .contains("\"waiting\":2");
     }
 
     @Test
