@@ -1,0 +1,91 @@
+package io.reactivelock.sql.internal;
+
+import io.r2dbc.spi.R2dbcException;
+
+/**
+ * The kind of a MySQL or MariaDB error, by its number. The drivers disagree on the classes of exceptions, and one of
+ * them reports no SQLSTATE for {@code SIGNAL}.
+ */
+public enum MySqlFailure {
+    /** The statement had no effect, and fails until something is repaired. */
+    PERMANENT,
+    /** The statement had no effect, and may succeed later. A deadlock or a conflict ends the whole transaction. */
+    TRANSIENT,
+    /** The statement had no effect, because this server does not accept writes. */
+    NOT_PRIMARY,
+    /** The statement had no effect, because the connection arrived with an open transaction. */
+    FOREIGN_TRANSACTION,
+    /**
+     * A {@code KILL QUERY} or a time limit stopped the statement. A procedure runs no handler then: it may have
+     * committed, or have left its transaction open.
+     */
+    INTERRUPTED,
+    /** The reply is missing, or the server ended the session. The statement may have committed. */
+    UNKNOWN;
+
+    private static final int DUPLICATE_KEY = 1062;
+    private static final int TABLE_EXISTS = 1050;
+    private static final int PROCEDURE_EXISTS = 1304;
+
+    public static MySqlFailure of(Throwable failure) {
+        return switch (number(failure)) {
+            case 0, 2006, 2013, 9000 -> UNKNOWN; // not from the server; 9000 is r2dbc-mariadb's own
+            case 1053, 1152, 1184, 1927, 3169, 4031 -> UNKNOWN; // shutdown, session killed or idle for too long
+            case 1154, 1156, 1157, 1158, 1159, 1160, 1161 -> UNKNOWN; // the server's network errors
+            case 1180, 3100 -> UNKNOWN; // failure during the commit, or in its replication
+            case 1290, 1792, 1836 -> NOT_PRIMARY; // read-only server or session
+            case 1047, 3032 -> NOT_PRIMARY; // Galera node outside the primary component, offline mode
+            case 1399, 1568 -> FOREIGN_TRANSACTION;
+            case 1317, 1969, 3024 -> INTERRUPTED;
+            case 1205, 1206, 1213, 3572 -> TRANSIENT; // row locks; Galera reports a conflict as a deadlock
+            case 1020, 3101 -> TRANSIENT; // snapshot conflict, conflict in group replication
+            case 1412, 1615 -> TRANSIENT; // concurrent DDL
+            case 1040, 1203, 1226, 1461, 1637 -> TRANSIENT; // limits of connections, statements and transactions
+            case 1021, 1037, 1038, 1041, 1114, 1135 -> TRANSIENT; // disk, memory, threads
+            default -> PERMANENT;
+        };
+    }
+
+    /** Returns whether the connection must be replaced after a failure of this kind. */
+    public boolean endsConnection() {
+        return this != PERMANENT && this != TRANSIENT;
+    }
+
+    /** Returns whether a failure to connect lasts until the user, its password or the database is repaired. */
+    public static boolean isRefusedLogin(Throwable failure) {
+        return switch (number(failure)) {
+            case 1044, 1045, 1049, 1130, 1251, 1698, 1820, 1862, 3118, 3159, 4151 -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether the user lacks a privilege on a database, table, column or procedure. */
+    public static boolean isDenied(Throwable failure) {
+        return switch (number(failure)) {
+            case 1044, 1142, 1143, 1227, 1370, 1419 -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether a table, column or procedure is missing. A missing savepoint has a procedure's number. */
+    public static boolean isMissingObject(Throwable failure) {
+        return switch (number(failure)) {
+            case 1054, 1146, 1305 -> true;
+            default -> false;
+        };
+    }
+
+    public static boolean isDuplicateKey(Throwable failure) {
+        return number(failure) == DUPLICATE_KEY;
+    }
+
+    /** Returns whether another session has created the table or procedure first. */
+    public static boolean isDuplicateObject(Throwable failure) {
+        return number(failure) == TABLE_EXISTS || number(failure) == PROCEDURE_EXISTS;
+    }
+
+    /** Returns the server's error number, or 0 if there is none. */
+    public static int number(Throwable failure) {
+        return failure instanceof R2dbcException answer ? Math.max(0, answer.getErrorCode()) : 0;
+    }
+}
