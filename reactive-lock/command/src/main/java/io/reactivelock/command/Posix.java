@@ -9,12 +9,18 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /** The facts about this machine and process that Java has no API for. */
 final class Posix {
     static final String SHELL = "/bin/sh";
 
-    private static final Path STATUS = Path.of("/proc/self/stat");
+    // The positions in /proc/PID/stat, after the name.
+    private static final int STATE = 0;
+    private static final int GROUP = 2;
+    private static final int SESSION = 3;
+    private static final int FOREGROUND_GROUP = 5;
+    private static final int THREADS = 17;
 
     private Posix() {}
 
@@ -50,12 +56,41 @@ final class Posix {
 
     /** Returns whether Ctrl-C reaches this process's group. Without {@code /proc}, any terminal counts. */
     static boolean isInForeground() {
+        return status(ProcessHandle.current().pid())
+                .map(fields -> fields.get(GROUP).equals(fields.get(FOREGROUND_GROUP)))
+                .orElseGet(Posix::hasTerminal);
+    }
+
+    static boolean isInSession(long pid, long session) {
+        return status(pid)
+                .filter(fields -> fields.get(SESSION).equals(Long.toString(session)))
+                .isPresent();
+    }
+
+    /** Returns whether all threads of a process have ended. {@link ProcessHandle} calls it alive until it is reaped. */
+    static boolean isZombie(long pid) {
+        return status(pid)
+                .filter(fields -> fields.get(STATE).matches("[ZX]") && Long.parseLong(fields.get(THREADS)) <= 1)
+                .isPresent();
+    }
+
+    static boolean hasVariable(long pid, String start) {
+        return read(pid, "environ").filter(all -> all.contains(start)).isPresent();
+    }
+
+    private static Optional<List<String>> status(long pid) {
+        return read(pid, "stat")
+                .map(status -> List.of(
+                        status.substring(status.lastIndexOf(')') + 1).strip().split(" ", -1)))
+                .filter(fields -> fields.size() > THREADS);
+    }
+
+    /** Returns empty if the process is gone or belongs to another user, or if this machine has no {@code /proc}. */
+    private static Optional<String> read(long pid, String file) {
         try {
-            String status = Files.readString(STATUS, ISO_8859_1);
-            String[] fields = status.substring(status.lastIndexOf(')') + 2).split(" ", -1);
-            return fields[2].equals(fields[5]);
-        } catch (IOException withoutProc) {
-            return hasTerminal();
+            return Optional.of(Files.readString(Path.of("/proc", Long.toString(pid), file), ISO_8859_1));
+        } catch (IOException unreadable) {
+            return Optional.empty();
         }
     }
 }

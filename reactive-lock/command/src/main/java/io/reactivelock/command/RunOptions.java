@@ -2,6 +2,7 @@ package io.reactivelock.command;
 
 import io.reactivelock.LockRequest;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -52,6 +53,10 @@ record RunOptions(
     private static final Duration DEFAULT_LEASE = Duration.ofSeconds(15);
     private static final Duration SHORTEST_LEASE = Duration.ofSeconds(2);
     private static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
+
+    /** Only a renewal notices a revocation, and a fenced one starts the next holder at once. */
+    private static final Duration LONGEST_RENEWAL_INTERVAL = Duration.ofSeconds(5);
+
     private static final Duration REPLY_TIME = Duration.ofSeconds(30);
     private static final Duration LONGEST_WAIT = Duration.ofDays(365);
     private static final Pattern SHARE = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
@@ -69,8 +74,9 @@ record RunOptions(
         // Two renewals can fail before the program gets TERM.
         Duration usable =
                 request.leaseTime().minus(request.driftMargin()).minus(grace).minus(TIME_TO_DIE);
+        Duration interval = Collections.min(List.of(usable.dividedBy(3), LONGEST_RENEWAL_INTERVAL));
         return new RunOptions(
-                withPermits(request.renewalInterval(usable.dividedBy(3)), arguments),
+                withPermits(request.renewalInterval(interval), arguments),
                 program(operands.subList(operands.get(1).equals("--") ? 2 : 1, operands.size())),
                 tryOnce,
                 !tryOnce && wait.isEmpty(),

@@ -29,6 +29,7 @@ final class Supervision {
 
     private static final Duration TICK = Duration.ofMillis(100);
     private static final Duration ENDING_TICK = Duration.ofMillis(25);
+    private static final Duration WATCHDOG_REPLY_TIME = Duration.ofSeconds(30);
     private static final long DEADLINE_TOLERANCE_NANOS = 100_000_000;
     private static final int KILLS_BEFORE_WARNING = 10;
     private static final String NOT_RENEWED = "the store confirmed no renewal in time, or rlock was stopped";
@@ -90,16 +91,20 @@ final class Supervision {
     }
 
     private int supervise() throws IOException {
-        try (Watchdog watchdog = new Watchdog(id)) {
+        try (Watchdog watchdog = new Watchdog(id, WATCHDOG_REPLY_TIME)) {
             Process program = options.program().startStopped(lease, id);
+            boolean ended = false;
             try {
                 var unused = program.onExit().thenRun(inbox::wake);
                 watchdog.adopt(program.pid());
                 watch(program, watchdog);
                 end(program, watchdog);
-            } catch (IOException | RuntimeException e) {
-                killWithNewWatchdog(program);
-                throw e;
+                ended = true;
+            } finally {
+                // A JVM that cannot start a thread throws an Error, which also leads to the release.
+                if (!ended) {
+                    killWithoutWatchdog(program);
+                }
             }
             return program.onExit().join().exitValue();
         }
@@ -155,23 +160,26 @@ final class Supervision {
     private void killAll(Watchdog watchdog) throws IOException {
         watchdog.killAll();
         for (int kills = 1; watchdog.signalAll("0") > 0; kills++) {
-            if (kills == KILLS_BEFORE_WARNING) {
-                terminal.say("a process of the program survives KILL; waiting for its end");
-            }
-            inbox.pause(ENDING_TICK.multipliedBy(Math.min(kills, 40)));
+            pauseAfter(kills);
             watchdog.killAll();
         }
     }
 
-    private void killWithNewWatchdog(Process program) throws IOException {
-        try (Watchdog watchdog = new Watchdog(id)) {
-            watchdog.adopt(program.pid());
-            killAll(watchdog);
-            watchdog.dismiss();
-        } finally {
-            program.descendants().forEach(ProcessHandle::destroyForcibly);
-            program.destroyForcibly();
+    /** Returns after two empty searches in a row. Until then, the client renews the lease. */
+    private void killWithoutWatchdog(Process program) {
+        Leftovers leftovers = new Leftovers(program.toHandle(), id);
+        int emptySearches = 0;
+        for (int kills = 1; emptySearches < 2; kills++) {
+            emptySearches = leftovers.kill() ? emptySearches + 1 : 0;
+            pauseAfter(kills);
         }
+    }
+
+    private void pauseAfter(int kills) {
+        if (kills == KILLS_BEFORE_WARNING) {
+            terminal.say("a process of the program survives KILL; waiting for its end");
+        }
+        inbox.pause(ENDING_TICK.multipliedBy(Math.min(kills, 40)));
     }
 
     private void passSignalsOn(Process program, Watchdog watchdog) throws IOException {

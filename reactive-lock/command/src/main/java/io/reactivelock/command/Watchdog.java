@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
 import java.math.BigDecimal;
@@ -12,18 +13,29 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A shell process that outlives this JVM, and then kills the program's processes. {@code watchdog.sh} is its script.
- * Each method waits for the reply, and throws {@link IOException} if the watchdog is dead or cannot list processes.
+ * Each method waits for the reply, and throws {@link IOException} if the watchdog is dead, silent, or cannot list
+ * processes.
  */
 final class Watchdog implements AutoCloseable {
+    private static final Duration SLICE = Duration.ofMillis(100);
+    private static final String END = "end of the replies";
+
+    private final Duration replyTime;
     private final Process shell;
     private final Writer requests;
-    private final BufferedReader replies;
+
+    /** The lines of the watchdog, and then {@link #END}. */
+    private final BlockingQueue<String> replies = new LinkedBlockingQueue<>();
 
     /** Starts the watchdog of the processes that have the {@link #mark} of this id in their environment. */
-    Watchdog(String id) throws IOException {
+    Watchdog(String id, Duration replyTime) throws IOException {
+        this.replyTime = replyTime;
         // A session of its own keeps the watchdog alive when the process group of this JVM is killed or stopped.
         List<String> command = new ArrayList<>(Posix.newSession());
         command.addAll(List.of(Posix.SHELL, "-c", "eval \"$WATCHDOG\"", "lock-watchdog", id));
@@ -33,7 +45,20 @@ final class Watchdog implements AutoCloseable {
         builder.environment().put("PATH", Posix.toolPath());
         shell = builder.start();
         requests = shell.outputWriter(UTF_8);
-        replies = shell.inputReader(UTF_8);
+        Thread reader = new Thread(this::readReplies, "rlock-watchdog");
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    private void readReplies() {
+        try (BufferedReader lines = shell.inputReader(UTF_8)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                replies.add(line);
+            }
+            replies.add(END);
+        } catch (IOException brokenPipe) {
+            replies.add(END);
+        }
     }
 
     /** Returns the name of the variable that marks a run's processes. Each run has its own, so that runs can nest. */
@@ -86,14 +111,30 @@ final class Watchdog implements AutoCloseable {
 
     private String ask(String request) throws IOException {
         send(request);
-        String reply = replies.readLine();
-        if (reply == null) {
+        String reply = awaitReply();
+        if (reply.equals(END)) {
             throw new IOException("the watchdog has ended");
         }
         if (reply.equals("failed")) {
             throw new IOException("the watchdog cannot list processes; it needs awk, grep, and /proc or ps");
         }
         return reply;
+    }
+
+    /** Counts short waits instead of reading a clock, so that a pause of this JVM does not use up the time. */
+    private String awaitReply() throws IOException {
+        try {
+            for (long slices = replyTime.dividedBy(SLICE); slices > 0; slices--) {
+                String reply = replies.poll(SLICE.toNanos(), TimeUnit.NANOSECONDS);
+                if (reply != null) {
+                    return reply;
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the run was interrupted");
+        }
+        throw new IOException("the watchdog did not reply within " + RunOptions.text(replyTime));
     }
 
     private void send(String request) throws IOException {

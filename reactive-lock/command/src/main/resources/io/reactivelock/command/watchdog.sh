@@ -5,7 +5,7 @@
 
 trap '' HUP INT QUIT TERM TSTP TTIN TTOU USR1 USR2 PIPE
 mark=RLOCK_RUN_$1=
-program= born= known= timer= deadline=kept
+program= born= known= stopped= timer= deadline=kept
 
 # Prints "PID PARENT SESSION START" for each living process, and "PID" for each process that has the mark.
 if [ -r /proc/self/stat ]; then
@@ -17,9 +17,16 @@ if [ -r /proc/self/stat ]; then
       NF >= 20 && ($1 !~ /[ZX]/ || $18 > 1) { print path[3], $2, $4, $20 }'
   }
   state() { read -r line <"/proc/$program/stat" && line=${line##*) }; }
+  is_same() {
+    line=
+    while read -r part; do line=$part; done <"/proc/${1%:*}/stat"
+    set -- "${1#*:}" ${line##*) }
+    [ "${21}" = "$1" ]
+  }
 else
   table() { ps -A -o pid= -o ppid= -o pgid= -o stat= | awk '$4 !~ /Z/ { print $1, $2, $3, 0 }'; }
   state() { line=$(ps -o stat= -p "$program"); }
+  is_same() { :; }
 fi
 
 # Sets $known to the program's processes, as PID:START. The start time tells a process from a later one with its pid.
@@ -44,17 +51,42 @@ signal_known() {
   for process in $known; do kill -s "$1" "${process%:*}"; done
 }
 
+stop_tree() {
+  case "$stopped " in *" $1 "*) return ;; esac
+  kill -s STOP "$1" || return
+  stopped="$stopped $1"
+  for file in /proc/"$1"/task/*/children; do
+    children=
+    read -r children <"$file"
+    for child in $children; do stop_tree "$child"; done
+  done
+}
+
+# Stops the program's group, the known processes and their descendants. It uses only builtins, because a scan can block
+# on another process's memory, and a fork can fail. The last scan can be old, so a pid may have a new owner.
+stop_known() {
+  stopped=
+  [ -z "$program" ] || kill -s STOP -- "-$program"
+  for process in $known; do
+    if is_same "$process"; then stop_tree "${process%:*}"; fi
+  done
+}
+
+kill_stopped() {
+  [ -z "$program" ] || kill -s KILL -- "-$program"
+  [ -z "$stopped" ] || kill -s KILL $stopped
+}
+
 # Stops the processes before it kills them, so that none can fork or lose its parent unseen.
 kill_all() {
-  [ -z "$program" ] || kill -s STOP -- "-$program"
+  stop_known
   for round in 1 2 3 4 5; do
     before=$known
     scan || break
-    signal_known STOP
+    stop_known
     [ "$known" != "$before" ] || break
   done
-  [ -z "$program" ] || kill -s KILL -- "-$program"
-  signal_known KILL
+  kill_stopped
 }
 
 count() {
@@ -62,17 +94,20 @@ count() {
   echo $#
 }
 
-# Replaces the timer. A timer that has fired finishes its work, and exits with 0.
+# Replaces the timer. A timer that has fired finishes its work, and exits with 0. A timer that cannot
+# fork fires at once.
 arm() {
   old=$timer
   (
     sleeper=
-    trap 'kill -s KILL $sleeper; wait; exit 1' ALRM
+    trap 'trap - EXIT; kill -s KILL $sleeper; wait; exit 1' ALRM
+    trap 'stop_known; kill_stopped; exit 0' EXIT
     sleep "$1" &
     sleeper=$!
     wait $sleeper
     trap '' ALRM
     kill -0 $$ && kill_all
+    trap - EXIT
     exit 0
   ) >/dev/null &
   timer=$!
@@ -103,6 +138,15 @@ resume() {
   done
 }
 
+finish() {
+  trap - EXIT
+  [ -z "$timer" ] || disarm "$timer"
+  exit 0
+}
+
+# A shell exits when it cannot fork, as at a limit on processes.
+trap 'stop_known; kill_stopped; finish' EXIT
+
 while read -r request value; do
   case $request in
     adopt) adopt "$value" && echo ok || echo failed ;;
@@ -111,9 +155,9 @@ while read -r request value; do
     signal) kill -s "$value" "$program"; echo ok ;;
     signal-all) scan && { signal_known "$value"; count; } || echo failed ;;
     kill-all) kill_all; echo ok ;;
-    done) [ -z "$timer" ] || disarm "$timer"; exit 0 ;;
+    done) finish ;;
   esac
 done
 
 kill_all
-[ -z "$timer" ] || disarm "$timer"
+finish

@@ -122,6 +122,13 @@ class CommandLineTest {
         assertThat(options("--lease 6s job true").grace()).isEqualTo(Duration.ofSeconds(2));
     }
 
+    @ParameterizedTest
+    @CsvSource({"--keep 5m, 5000", "--lease 1h, 5000", "--lease 1d, 86400"})
+    @DisplayName("renews a long lease every 5 s, or as often as the client allows")
+    void capsRenewalInterval(String lease, long millis) {
+        assertThat(options(lease + " job true").request().renewalInterval()).contains(Duration.ofMillis(millis));
+    }
+
     @Test
     @DisplayName("has each option of run in its help and in the manual")
     void helps() throws IOException {

@@ -257,7 +257,7 @@ class RunTest {
     @Test
     @DisplayName("returns 76 if the lock turns out to be lost when the program exits")
     void reportsLateLoss() throws IOException {
-        Call call = Call.run(scene.run(OBEDIENT, "--lease", "1h"));
+        Call call = Call.run(scene.run(OBEDIENT, "--lease", "7d"));
         scene.awaitStart();
         OPERATOR.revoke(revocation().withoutWaiting()).blockLast(PATIENCE);
 
