@@ -73,8 +73,9 @@ record Lookups(Source source, Clients clients, PageViewer viewer) {
         }
         long deadline = source.now() + (viewer.hidesSome() ? SEARCH_TIME_WITHOUT_CURSOR : SEARCH_TIME).toMillis();
         Map<String, Sighting> found = new LinkedHashMap<>();
-        return source.steps(prefix, cursor, REST)
-                .doOnNext(step -> step.locks().forEach(lock -> keep(lock, found)))
+        // The time and the end of a search by prefix would tell whether masked names have that prefix.
+        return source.steps(viewer.hidesSome() ? "" : prefix, cursor, REST)
+                .doOnNext(step -> step.locks().forEach(lock -> keep(lock, prefix, found)))
                 .takeUntil(step -> found.size() > MAX_ROWS || source.now() >= deadline)
                 .last()
                 .flatMap(step -> {
@@ -86,8 +87,8 @@ record Lookups(Source source, Clients clients, PageViewer viewer) {
     }
 
     /** Keeps one lock more than the browser gets, to tell a full result from a complete one. */
-    private void keep(ListedLock lock, Map<String, Sighting> found) {
-        if (found.size() <= MAX_ROWS && !viewer.hides(lock.name())) {
+    private void keep(ListedLock lock, String prefix, Map<String, Sighting> found) {
+        if (found.size() <= MAX_ROWS && lock.name().startsWith(prefix) && !viewer.hides(lock.name())) {
             found.put(lock.name(), new Sighting(source, lock, source.now()));
         }
     }

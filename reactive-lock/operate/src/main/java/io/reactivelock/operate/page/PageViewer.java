@@ -55,7 +55,10 @@ public final class PageViewer {
         return new PageViewer(operator, hidden, csrfHeader, csrfToken, hint);
     }
 
-    /** {@return this viewer with every lock name masked} It cannot search, look up or revoke. */
+    /**
+     * {@return this viewer with every lock name masked} It cannot search, look up or revoke, and sees no applications,
+     * hosts, process ids or operators.
+     */
     public PageViewer masked() {
         return masked(EVERY_NAME);
     }

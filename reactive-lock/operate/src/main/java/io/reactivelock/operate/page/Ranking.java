@@ -13,13 +13,16 @@ final class Ranking {
     /** Leaves rows for old locks, even if thousands of locks have waiters. */
     private static final int AWAITED_ROWS = 14;
 
+    /** An order by name would tell a viewer about masked names. The key only keeps the locks of one holder apart. */
+    private static final Comparator<Sighting> TIES =
+            Comparator.comparing(Sighting::firstHolder).thenComparing(Sighting::key);
+
     private final TreeSet<Sighting> awaited = new TreeSet<>(Comparator.comparingLong(Sighting::awaitedSince)
             .thenComparingLong(seen -> -seen.lock().waiting())
             .thenComparingLong(Sighting::heldSince)
-            .thenComparing(Sighting::key));
-    private final TreeSet<Sighting> held = new TreeSet<>(Comparator.comparingLong(Sighting::heldSince)
-            .thenComparing(seen -> seen.lock().name())
-            .thenComparing(seen -> seen.source().kind()));
+            .thenComparing(TIES));
+    private final TreeSet<Sighting> held =
+            new TreeSet<>(Comparator.comparingLong(Sighting::heldSince).thenComparing(TIES));
 
     void add(Sighting seen) {
         if (seen.lock().waiting() > 0) {

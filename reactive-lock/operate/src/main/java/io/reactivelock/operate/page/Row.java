@@ -53,13 +53,15 @@ record Row(Sighting seen, List<ListedHold> holds, List<ListedWaiter> waiters, Ma
                         "taken",
                         lock.holds().stream().mapToLong(ListedHold::permits).sum())
                 .put("holders", (long) lock.holds().size())
-                .put("holds", holds.stream().map(this::json).toList())
+                .put("holds", holds.stream().map(hold -> json(hold, viewer)).toList())
                 .put("waiting", lock.waiting())
-                .put("waiters", waiters.stream().map(this::json).toList());
+                .put(
+                        "waiters",
+                        waiters.stream().map(waiter -> json(waiter, viewer)).toList());
     }
 
-    private Json json(ListedHold hold) {
-        return json(hold.holder())
+    private Json json(ListedHold hold, PageViewer viewer) {
+        return json(hold.holder(), viewer)
                 .put("token", Long.toString(hold.token()))
                 .put("permits", (long) hold.permits())
                 .put("revoked", hold.isRevoked())
@@ -67,13 +69,14 @@ record Row(Sighting seen, List<ListedHold> holds, List<ListedWaiter> waiters, Ma
                 .put("heldFor", millis(hold.heldFor()));
     }
 
-    private Json json(ListedWaiter waiter) {
-        return json(waiter.holder()).put("waitedFor", millis(waiter.waitedFor()));
+    private Json json(ListedWaiter waiter, PageViewer viewer) {
+        return json(waiter.holder(), viewer).put("waitedFor", millis(waiter.waitedFor()));
     }
 
-    private Json json(Holder holder) {
+    private Json json(Holder holder, PageViewer viewer) {
         Json json = new Json().put("holder", holder.toString());
         clients.getOrDefault(holder.client(), Optional.empty())
+                .filter(info -> !viewer.hidesAll())
                 .ifPresent(info -> json.put("application", info.application())
                         .put("host", info.host())
                         .put("pid", Long.toString(info.pid())));

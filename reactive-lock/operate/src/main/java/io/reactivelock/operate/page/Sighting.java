@@ -23,6 +23,16 @@ record Sighting(Source source, ListedLock lock, long at) {
         return source.kind() + ' ' + lock.name();
     }
 
+    /** Returns the first holder, or else the first waiter. Every viewer may see it. */
+    String firstHolder() {
+        if (!lock.holds().isEmpty()) {
+            return lock.holds().get(0).holder().toString();
+        }
+        return lock.firstWaiters().isEmpty()
+                ? ""
+                : lock.firstWaiters().get(0).holder().toString();
+    }
+
     List<ListedHold> oldestHolds(int limit) {
         return lock.holds().stream().sorted(OLDEST_FIRST).limit(limit).toList();
     }

@@ -159,7 +159,7 @@ final class Survey {
                 .put("name", viewer.shown(event.name()))
                 .put("masked", viewer.hides(event.name()))
                 .put("token", Long.toString(event.token()))
-                .put("actor", event.actor())
+                .put("actor", viewer.hidesAll() ? null : event.actor())
                 .put("detail", viewer.hidesSome() ? null : event.detail());
     }
 

@@ -71,8 +71,11 @@ function outcome(grant) {
     case 'failed':
       return say('stop', untrusted(freeing.failure), ' Repeating it is safe.');
     case 'done':
-      return did('released')
-        ? say('good', 'Done. The old holder can acquire again, so stop its process if it is stuck.')
+      if (did('released')) {
+        return say('good', 'Done. The old holder can acquire again, so stop its process if it is stuck.');
+      }
+      return did('fenced') || did('unfenced')
+        ? say('good', 'Done. The grant ended during the revocation. No later holder was touched.')
         : say('', 'The grant had ended already. No later holder was touched.');
     default:
       if (!grant) return say('good', 'Done. The old grant has ended.');

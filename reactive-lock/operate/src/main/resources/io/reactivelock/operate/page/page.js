@@ -88,7 +88,7 @@ function showEvents() {
   const entry = event => make('li', '',
     make('b', event.revoked ? 'warn' : 'stop', event.revoked ? 'Revoked' : 'Write refused'),
     make('div', '', named(event.name), make('small', '',
-      event.revoked && 'by ', untrusted(event.actor), `, token ${event.token}`,
+      event.actor !== undefined && [event.revoked && 'by ', untrusted(event.actor), ', '], `token ${event.token}`,
       event.detail !== undefined && ': ', event.detail !== undefined && untrusted(event.detail))),
     make('span', 'quiet', `${duration(event.ago)} ago`));
   const reason = !overview.hasNotes ? 'This store keeps no events. See the logs of the applications.'

@@ -4,7 +4,7 @@ const settings = JSON.parse(at('settings').textContent);
 const SILENCE = 5000;
 const REPLY_TIME = 30000;
 const BETWEEN_POLLS = 2000;
-const BETWEEN_STREAM_TRIALS = 60000;
+const LONGEST_BETWEEN_STREAM_TRIALS = 30000;
 
 const fragment = new URLSearchParams(location.hash.slice(1));
 const key = fragment.get('key') ?? history.state?.key;
@@ -85,6 +85,7 @@ async function stream(onUpdate) {
 /** Follows the overview while the tab is visible: by stream, or by polling where a host or proxy has none. */
 async function follow(onUpdate, onFailure) {
   let nextTrial = 0;
+  let failedTrials = 0;
   for (;;) {
     await visible();
     if (performance.now() >= nextTrial) {
@@ -93,7 +94,10 @@ async function follow(onUpdate, onFailure) {
         delivered = true;
         onUpdate(update, 'Live');
       }).catch(failure => console.debug('The stream ended; polling takes over.', failure));
-      nextTrial = delivered ? 0 : performance.now() + BETWEEN_STREAM_TRIALS;
+      // A busy server can be late with one stream's first event, so the first trials follow soon.
+      failedTrials = delivered ? 0 : failedTrials + 1;
+      const wait = Math.min(1000 * 2 ** failedTrials, LONGEST_BETWEEN_STREAM_TRIALS);
+      nextTrial = delivered ? 0 : performance.now() + wait;
       if (delivered) {
         await pause(250);
         continue;

@@ -118,6 +118,8 @@ class LookupsTest extends PageScene {
         PageReply found = read(some, "find", "a:");
         assertThat(each(json(found).get("rows"), "name")).containsExactly("a:open");
         assertThat(found.body()).doesNotContain("secret").contains("\"complete\":false");
+        assertThat(read(some, "find", "b").body())
+                .isEqualTo(read(some, "find", "a:s").body());
         assertThat(json(read(some, "rows", "a:secret1")).get("rows")).isEmpty();
         assertThat(read(some, "lock", "a:secret1").status()).isEqualTo(403);
         assertThat(read(READER.masked(), "find", "a").status()).isEqualTo(403);

@@ -3,7 +3,12 @@ package io.reactivelock.operate.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
 import io.reactivelock.Permits;
+import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.operate.LockReporter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +75,7 @@ class OverviewTest extends PageScene {
     @DisplayName("paces a pass, shows its partial result, and keeps the rows live meanwhile")
     void longPass() {
         FencingToken first = hold("a");
+        seconds(1);
         IntStream.range(0, 3000).forEach(i -> hold("b:" + i));
         store.before = Mono.delay(Duration.ofMillis(100), time);
 
@@ -182,11 +188,34 @@ class OverviewTest extends PageScene {
 
         JsonNode overview = overview(viewer, 3);
 
-        assertThat(each(overview.get("rows"), "name")).containsExactly("******", "public");
+        assertThat(each(overview.get("rows"), "name")).containsExactlyInAnyOrder("******", "public");
         assertThat(overview.get("events")).hasSize(1);
         assertThat(overview.get("problems")).isNotEmpty();
         assertThat(overview.toString()).doesNotContain("order", "the job hangs");
         assertThat(overview(READER, 0).toString()).contains("order:1", "the job hangs");
+    }
+
+    @Test
+    @DisplayName("tells a viewer with all names masked no client, operator or order of names")
+    void allMasked() {
+        LockReporter reporter = LockReporter.create(backend, new ClientInfo("billing", "web-4", 4711));
+        LockClient client = LockClient.create(
+                backend, LockClientOptions.defaults().scheduler(time).observer(reporter));
+        IntStream.range(0, 10)
+                .forEach(i -> client.acquire(LockRequest.of("job:" + (9 - i))).subscribe());
+        await(post(OPERATOR, revocation("order:1", hold("order:1")), JSON));
+        assertThat(overview(READER, 4).toString()).contains("billing", "web-4", "m.keller");
+
+        JsonNode overview = overview(READER.masked(), 0);
+
+        assertThat(overview.toString()).doesNotContain("billing", "web-4", "pid", "m.keller");
+        assertThat(overview.get("rows")
+                        .valueStream()
+                        .limit(10)
+                        .map(row -> row.at("/holds/0/holder").asString()))
+                .hasSize(10)
+                .isSorted();
+        client.close().subscribe();
     }
 
     private Flux<String> updates() {

@@ -303,6 +303,8 @@ class PageInChromiumTest {
         browser.awaitText("#empty", "cannot list");
         browser.press("/order:1");
         browser.awaitText("#rows", "order:1", "billing");
+        browser.devTools("Network.setBlockedURLs", Map.of("urls", List.of()));
+        browser.awaitText("#live", "Live");
 
         server.close();
         browser.awaitText("#problems", "The page is not live.");
