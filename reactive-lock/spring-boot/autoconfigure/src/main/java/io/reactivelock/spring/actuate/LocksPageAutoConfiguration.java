@@ -46,6 +46,7 @@ final class LocksPageAutoConfiguration {
     /** Revocation needs a property of its own, because an application may have unrestricted access to all endpoints. */
     @Bean
     @ConditionalOnBean({LocksEndpoint.WebExtension.class, EndpointAccessResolver.class})
+    @ConditionalOnBooleanProperty(name = "management.endpoint.locks.show-page", matchIfMissing = true)
     LocksPage locksPage(
             ObjectProvider<LockOperations> operations,
             LocksEndpoint endpoint,

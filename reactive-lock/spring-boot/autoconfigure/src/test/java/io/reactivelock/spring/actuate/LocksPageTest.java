@@ -199,6 +199,21 @@ class LocksPageTest {
     }
 
     @Test
+    @DisplayName("is absent with show-page=false, and leaves the JSON of this instance")
+    void turnedOff() {
+        webFlux.withPropertyValues(SHOWN, UNRESTRICTED, ALLOWED, "management.endpoint.locks.show-page=false")
+                .run(context -> {
+                    assertThat(post(context, revocation(acquire(context, "item:1"))))
+                            .isEqualTo(405);
+                    lookUp(context, "item:2")
+                            .isOk()
+                            .expectBody()
+                            .jsonPath("$.locks[0].name")
+                            .isEqualTo("item:1");
+                });
+    }
+
+    @Test
     @DisplayName("is absent on a backend without directory and notes, whose locks still work")
     void withoutDirectory() {
         LockBackend plain = new DelegatingLockBackend(InMemoryLockBackend.create()) {
