@@ -1,15 +1,18 @@
 package io.reactivelock.testservers;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 
 /** A MariaDB or MySQL process on a loopback port, with small buffers and without waiting for the disk. */
 record EmbeddedMySql(int port, ServerProcess process) {
-    static EmbeddedMySql start(MySqlFlavour flavour, List<String> options) {
+    /** @param scripts names and texts of programs that the server finds on its {@code PATH} */
+    static EmbeddedMySql start(MySqlFlavour flavour, List<String> options, Map<String, String> scripts) {
         flavour.missingExecutable().ifPresent(reason -> {
             throw new IllegalStateException(reason);
         });
@@ -17,17 +20,16 @@ record EmbeddedMySql(int port, ServerProcess process) {
         return Ports.tryUntilFree(port -> {
             Path directory = Files.createTempDirectory("reactive-lock-" + flavour.id() + "-");
             installation.initialize(directory.resolve("data"));
-            return launch(installation, directory, port, options, Map.of());
+            for (Map.Entry<String, String> script : scripts.entrySet()) {
+                Path file = Files.writeString(directory.resolve(script.getKey()), script.getValue());
+                Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+            }
+            return launch(installation, directory, port, options);
         });
     }
 
     /** Starts a server on the folder {@code data} of the directory, and waits until it answers. */
-    static EmbeddedMySql launch(
-            MySqlInstallation installation,
-            Path directory,
-            int port,
-            List<String> options,
-            Map<String, String> environment)
+    private static EmbeddedMySql launch(MySqlInstallation installation, Path directory, int port, List<String> options)
             throws IOException {
         List<String> command = installation.command(directory.resolve("data"));
         command.addAll(List.of(
@@ -41,6 +43,7 @@ record EmbeddedMySql(int port, ServerProcess process) {
                 "--innodb-buffer-pool-load-at-startup=OFF",
                 installation.flavour() == MySqlFlavour.MYSQL ? "--mysqlx=OFF" : "--character-set-server=utf8mb4"));
         command.addAll(options);
+        Map<String, String> environment = Map.of("PATH", directory + File.pathSeparator + System.getenv("PATH"));
         EmbeddedMySql server = new EmbeddedMySql(port, new ServerProcess(port, directory, command, environment));
         server.awaitAnswer(directory);
         return server;
@@ -50,11 +53,15 @@ record EmbeddedMySql(int port, ServerProcess process) {
         return new MySqlDatabase("127.0.0.1", port, "mysql", "root", "");
     }
 
-    /** Compares the data directory, because another JVM's server may have taken the port first. */
+    /**
+     * Compares the data directory, because another JVM's server may have taken the port first. Reads a table, because a
+     * Galera node refuses that until it has joined its cluster.
+     */
     private void awaitAnswer(Path directory) throws IOException {
         process.await(() -> {
             try {
-                String data = root().run("SELECT @@datadir").get(0);
+                String data = root().run("SELECT @@datadir FROM (SELECT COUNT(*) FROM time_zone) t")
+                        .get(0);
                 if (!data.contains(String.valueOf(directory.getFileName()))) {
                     throw new IOException("another server has port " + port + ", with its data in " + data);
                 }

@@ -1,5 +1,7 @@
 package io.reactivelock.testservers;
 
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -27,7 +29,11 @@ public final class MySqlExtension extends MissingServerExtension implements Befo
     }
 
     private MySqlExtension(MySqlFlavour flavour, boolean shared) {
-        super(flavour.id(), shared ? flavour::missing : flavour::missingExecutable);
+        this(flavour.id(), shared ? flavour::missing : flavour::missingExecutable, flavour, shared);
+    }
+
+    private MySqlExtension(String id, Supplier<Optional<String>> missing, MySqlFlavour flavour, boolean shared) {
+        super(id, missing);
         this.flavour = flavour;
         this.shared = shared;
     }
@@ -55,6 +61,11 @@ public final class MySqlExtension extends MissingServerExtension implements Befo
      */
     public static MySqlExtension ofOnesOwn(MySqlFlavour flavour) {
         return new MySqlExtension(flavour, false);
+    }
+
+    /** {@return an extension for tests that start a {@link GaleraCluster}} */
+    public static MySqlExtension ofGalera() {
+        return new MySqlExtension("galera", GaleraCluster::missing, MySqlFlavour.MARIADB, false);
     }
 
     /** {@return {@link MySqlServer#shared(MySqlFlavour)} for this extension's flavour} */

@@ -76,7 +76,8 @@ public final class MySqlServer implements AutoCloseable {
                     container.getHost(), container.getMappedPort(DEFAULT_PORT), "mysql", "root", PASSWORD);
             return new MySqlServer(flavour, root, "container of " + flavour.image(), null);
         }
-        return new MySqlServer(flavour, EmbeddedMySql.start(flavour, List.of()).root(), "embedded", null);
+        return new MySqlServer(
+                flavour, EmbeddedMySql.start(flavour, List.of(), Map.of()).root(), "embedded", null);
     }
 
     /** Wraps an existing server, which {@link #close()} leaves running. */
@@ -111,10 +112,11 @@ public final class MySqlServer implements AutoCloseable {
      * @throws IllegalStateException if the executable is missing
      */
     public static MySqlServer start(MySqlFlavour flavour, String... options) {
-        return dedicated(flavour, EmbeddedMySql.start(flavour, List.of(options)));
+        return start(flavour, List.of(options), Map.of());
     }
 
-    static MySqlServer dedicated(MySqlFlavour flavour, EmbeddedMySql embedded) {
+    static MySqlServer start(MySqlFlavour flavour, List<String> options, Map<String, String> scripts) {
+        EmbeddedMySql embedded = EmbeddedMySql.start(flavour, options, scripts);
         return new MySqlServer(flavour, embedded.root(), "embedded", embedded.process());
     }
 

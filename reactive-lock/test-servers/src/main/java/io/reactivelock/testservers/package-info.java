@@ -6,6 +6,8 @@
  * {@link io.reactivelock.testservers.PostgresExtension} provide them to JUnit tests.
  * {@link io.reactivelock.testservers.RedisSentinel} and {@link io.reactivelock.testservers.RedisCluster} let a test
  * kill servers and trigger failovers. {@link io.reactivelock.testservers.TcpProxy} injects network faults.
+ * {@link io.reactivelock.testservers.MySqlServer} runs MariaDB or MySQL, and
+ * {@link io.reactivelock.testservers.GaleraCluster} two MariaDB nodes that both take writes.
  *
  * <pre>{@code
  * @RegisterExtension
