@@ -64,6 +64,14 @@ jobs:
             minutes: 90
             run: .ci/versions PostgreSQL && .ci/versions PostgreSQL 14.23 15.18 17.10
             keep: '**/surefire-reports/'
+          - name: versions of MariaDB
+            minutes: 90
+            run: .ci/versions MariaDB
+            keep: '**/surefire-reports/'
+          - name: versions of MySQL
+            minutes: 90
+            run: .ci/versions MySQL
+            keep: '**/surefire-reports/'
           - name: versions of etcd
             minutes: 90
             run: .ci/versions etcd
@@ -123,6 +131,11 @@ jobs:
       - run: echo "REACTIVELOCK_REDIS_EXECUTABLE=$(.ci/redis)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_MONGODB_EXECUTABLE=$(.ci/mongodb)" >> "$GITHUB_ENV"
+      # .ci/mariadb checks Debian's signatures when it fetches a version
+      - if: contains(matrix.run, 'MariaDB')
+        run: sudo apt-get update && sudo apt-get install --yes debian-archive-keyring
+      - run: echo "REACTIVELOCK_MARIADB_EXECUTABLE=$(.ci/mariadb)" >> "$GITHUB_ENV"
+      - run: echo "REACTIVELOCK_MYSQL_EXECUTABLE=$(.ci/mysql)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_PGBOUNCER_EXECUTABLE=$(.ci/pgbouncer)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_DYNAMODB_EXECUTABLE=$(.ci/dynalite)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_AZURITE_EXECUTABLE=$(.ci/azurite)" >> "$GITHUB_ENV"

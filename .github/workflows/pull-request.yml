@@ -37,6 +37,8 @@ jobs:
       - run: echo "REACTIVELOCK_REDIS_EXECUTABLE=$(.ci/redis)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_MONGODB_EXECUTABLE=$(.ci/mongodb)" >> "$GITHUB_ENV"
+      - run: echo "REACTIVELOCK_MARIADB_EXECUTABLE=$(.ci/mariadb)" >> "$GITHUB_ENV"
+      - run: echo "REACTIVELOCK_MYSQL_EXECUTABLE=$(.ci/mysql)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_PGBOUNCER_EXECUTABLE=$(.ci/pgbouncer)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_DYNAMODB_EXECUTABLE=$(.ci/dynalite)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_AZURITE_EXECUTABLE=$(.ci/azurite)" >> "$GITHUB_ENV"
