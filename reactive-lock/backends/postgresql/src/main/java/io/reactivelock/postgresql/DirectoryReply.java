@@ -1,6 +1,6 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.LockCalls.value;
+import static io.reactivelock.sql.internal.SqlValues.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.r2dbc.spi.Readable;
@@ -9,6 +9,7 @@ import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.ListedWaiter;
+import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -76,9 +77,9 @@ record DirectoryReply(ListedPage page, boolean hasEndless) {
     private static ListedHold hold(Holder holder, String[] entry, long now) {
         long token = Long.parseLong(entry[TOKEN]);
         long highest = token + (Integer.parseInt(entry[TOKENS]) - 1);
-        Duration remaining = LockCalls.micros(Long.parseLong(entry[ENDS]) - now);
+        Duration remaining = SqlValues.micros(Long.parseLong(entry[ENDS]) - now);
         // The first token is the time of the grant, unless an earlier token or a fence was ahead of the clock.
-        Duration heldFor = token <= now ? LockCalls.micros(now - token) : null;
+        Duration heldFor = token <= now ? SqlValues.micros(now - token) : null;
         return new ListedHold(holder, Integer.parseInt(entry[PERMITS]), highest, remaining, heldFor);
     }
 }

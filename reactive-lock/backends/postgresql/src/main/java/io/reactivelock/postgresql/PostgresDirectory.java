@@ -6,6 +6,8 @@ import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
+import io.reactivelock.sql.internal.BackendCall;
+import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -28,7 +30,7 @@ final class PostgresDirectory implements LockDirectory, LockListing {
         this.sql = sql;
         this.connections = connections;
         Duration half = connections.replyTimeout().dividedBy(2);
-        this.lockTimeout = Long.toString(Math.min(LockCalls.millis(half), LONGEST_LOCK_TIMEOUT_MILLIS));
+        this.lockTimeout = Long.toString(Math.min(SqlValues.millis(half), LONGEST_LOCK_TIMEOUT_MILLIS));
     }
 
     @Override
@@ -50,7 +52,7 @@ final class PostgresDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         List<Object> parameters = List.of(prefix, Objects.requireNonNullElse(cursor, ""));
         return connections
-                .onPool(new SqlCall<>(PostgresErrors.NO_LOCK, sql.list(), parameters, DirectoryReply::of))
+                .onPool(new SqlCall<>(BackendCall.NO_LOCK, sql.list(), parameters, DirectoryReply::of))
                 .map(rows -> rows.get(0).page());
     }
 

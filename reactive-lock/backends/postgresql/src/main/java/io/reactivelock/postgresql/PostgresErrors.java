@@ -7,8 +7,8 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.NoConnectionException;
+import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -16,12 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Classifies failures of the driver, the pool and PostgreSQL as transient, permanent or of unknown outcome. */
 final class PostgresErrors {
-    /** The lock name for calls that concern no single lock. */
-    static final String NO_LOCK = "";
-
     private static final String READ_ONLY = "25006";
     private static final String ENDLESS = "the lock's row was edited and never expires; reset its held_until";
-    private static final int LONGEST_QUOTE = 200;
 
     /** The server closed a busy connection: transaction timeout, shutdown or crash. */
     private static final Set<String> CLOSED = Set.of("25P04", "57P01", "57P02");
@@ -189,8 +185,6 @@ final class PostgresErrors {
     }
 
     private static LockBackendException failed(String what, Kind kind, String hint, Throwable error) {
-        String said = Objects.toString(error.getMessage(), error.toString()).replace("/<unresolved>", "");
-        String quote = said.length() <= LONGEST_QUOTE ? said : said.substring(0, LONGEST_QUOTE) + "...";
-        return new LockBackendException(what, kind, hint + " (" + quote + ")", error);
+        return new LockBackendException(what, kind, hint + " (" + SqlValues.quote(error) + ")", error);
     }
 }

@@ -13,7 +13,9 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.sql.internal.BackendTimes;
 import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.RecentNames;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -53,14 +55,6 @@ import reactor.util.context.ContextView;
 public final class PostgresLockBackend implements LockBackend, WaitQueue {
     private static final LeaseTimes LEASE_TIMES =
             new LeaseTimes(Duration.ofMillis(1), Duration.ofDays(365), Duration.ofMillis(1));
-    private static final Duration DEFAULT_CLAIM_TIME = Duration.ofSeconds(1);
-    private static final Duration MIN_CLAIM_TIME = Duration.ofMillis(10);
-    private static final Duration MAX_CLAIM_TIME = Duration.ofMinutes(1);
-    private static final Duration DEFAULT_REPLY_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration MIN_REPLY_TIMEOUT = Duration.ofMillis(1);
-    private static final Duration MAX_REPLY_TIMEOUT = Duration.ofDays(1);
-    /** Checks per claim time of a waiter without notifications, so that it does not miss a hand-off. */
-    private static final int ASKS_WITHIN_CLAIM = 8;
 
     /** Well below the time after which firewalls drop an idle connection. */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(20);
@@ -69,22 +63,21 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     private final ConnectionFactory pool;
     private final ConnectionFactory direct;
-    private final Duration claimTime;
-    private final Duration replyTimeout;
+    private final BackendTimes times;
     private final String channel;
     private final PostgresConnections connections;
     private final PostgresSignals signals;
-    private final FreedNames freed = new FreedNames();
 
-    private PostgresLockBackend(
-            ConnectionFactory pool, ConnectionFactory direct, Duration claimTime, Duration replyTimeout) {
+    /** The names that this client has recently released without waiters. Such a lock probably has a free row. */
+    private final RecentNames freed = new RecentNames();
+
+    private PostgresLockBackend(ConnectionFactory pool, ConnectionFactory direct, BackendTimes times) {
         this.pool = pool;
         this.direct = direct;
-        this.claimTime = claimTime;
-        this.replyTimeout = replyTimeout;
+        this.times = times;
         this.channel = "reactive_lock_" + UUID.randomUUID().toString().replace("-", "");
-        this.connections = new PostgresConnections(pool, direct, replyTimeout);
-        this.signals = new PostgresSignals(connections, channel, claimTime, KEEP_ALIVE);
+        this.connections = new PostgresConnections(pool, direct, times.replyTimeout());
+        this.signals = new PostgresSignals(connections, channel, times.claimTime(), KEEP_ALIVE);
     }
 
     /**
@@ -110,10 +103,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
      */
     public static PostgresLockBackend create(ConnectionFactory pool, ConnectionFactory direct) {
         return new PostgresLockBackend(
-                Objects.requireNonNull(pool, "pool"),
-                Objects.requireNonNull(direct, "direct"),
-                DEFAULT_CLAIM_TIME,
-                DEFAULT_REPLY_TIMEOUT);
+                Objects.requireNonNull(pool, "pool"), Objects.requireNonNull(direct, "direct"), BackendTimes.DEFAULT);
     }
 
     /**
@@ -128,8 +118,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
      * @throws IllegalArgumentException if the value is out of range
      */
     public PostgresLockBackend claimTime(Duration value) {
-        return new PostgresLockBackend(
-                pool, direct, require("claim time", value, MIN_CLAIM_TIME, MAX_CLAIM_TIME), replyTimeout);
+        return new PostgresLockBackend(pool, direct, times.withClaimTime(value));
     }
 
     /**
@@ -142,15 +131,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
      * @throws IllegalArgumentException if the value is out of range
      */
     public PostgresLockBackend replyTimeout(Duration value) {
-        return new PostgresLockBackend(
-                pool, direct, claimTime, require("reply timeout", value, MIN_REPLY_TIMEOUT, MAX_REPLY_TIMEOUT));
-    }
-
-    private static Duration require(String what, Duration value, Duration min, Duration max) {
-        if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
-            throw new IllegalArgumentException(what + " must be from " + min + " to " + max + ", but was " + value);
-        }
-        return value;
+        return new PostgresLockBackend(pool, direct, times.withReplyTimeout(value));
     }
 
     /**
@@ -178,7 +159,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
      * @throws IllegalArgumentException if the time is shorter than 1 minute or longer than 36,500 days
      */
     public Mono<Long> clean(Duration unused) {
-        Duration age = require("unused", unused, Duration.ofMinutes(1), Duration.ofDays(36_500));
+        Duration age = BackendTimes.requireUnused(unused);
         return onlyRow(LockCalls.clean(age, CLEANED_PER_CALL));
     }
 
@@ -189,6 +170,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
+        Duration claimTime = times.claimTimeFor(command.leaseTime());
         return attempt(command, fence -> LockCalls.acquire(command, heardIn(checkInterval), channel, claimTime, fence));
     }
 
@@ -215,8 +197,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     /** Returns the check interval of a waiter, shortened if notifications do not arrive. */
     Duration heardIn(Duration checkInterval) {
-        Duration polling = claimTime.dividedBy(ASKS_WITHIN_CLAIM);
-        return signals.isDeaf() && polling.compareTo(checkInterval) < 0 ? polling : checkInterval;
+        return signals.isDeaf() ? times.polling(checkInterval) : checkInterval;
     }
 
     @Override
@@ -278,7 +259,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new PostgresPermits(this, connections, channel, claimTime));
+        return Optional.of(new PostgresPermits(this, connections, channel, times));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.reactivelock.postgresql;
 import io.r2dbc.spi.Readable;
 import io.reactivelock.spi.LockNote;
 import io.reactivelock.spi.LockNotes;
+import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.List;
@@ -34,8 +35,8 @@ final class PostgresNotes implements LockNotes {
 
     @Override
     public Mono<Boolean> write(String name, long token, String text, Duration kept) {
-        List<Object> parameters = List.of(name, token, text, LockCalls.millis(kept));
-        return call(new SqlCall<>(name, WRITE, parameters, row -> LockCalls.value(row, 0, Boolean.class)));
+        List<Object> parameters = List.of(name, token, text, SqlValues.millis(kept));
+        return call(new SqlCall<>(name, WRITE, parameters, row -> SqlValues.value(row, 0, Boolean.class)));
     }
 
     @Override
@@ -51,8 +52,8 @@ final class PostgresNotes implements LockNotes {
 
     private static LockNote note(Readable row) {
         return new LockNote(
-                LockCalls.value(row, 0, Long.class),
-                LockCalls.value(row, 1, OffsetDateTime.class).toInstant(),
-                LockCalls.value(row, 2, String.class));
+                SqlValues.value(row, 0, Long.class),
+                SqlValues.value(row, 1, OffsetDateTime.class).toInstant(),
+                SqlValues.value(row, 2, String.class));
     }
 }

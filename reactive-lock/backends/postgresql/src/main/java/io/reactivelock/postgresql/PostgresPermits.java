@@ -11,6 +11,8 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -28,13 +30,13 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     private final PostgresLockBackend locks;
     private final PostgresConnections connections;
     private final String channel;
-    private final Duration claimTime;
+    private final BackendTimes times;
 
-    PostgresPermits(PostgresLockBackend locks, PostgresConnections connections, String channel, Duration claimTime) {
+    PostgresPermits(PostgresLockBackend locks, PostgresConnections connections, String channel, BackendTimes times) {
         this.locks = locks;
         this.connections = connections;
         this.channel = channel;
-        this.claimTime = claimTime;
+        this.times = times;
     }
 
     @Override
@@ -48,14 +50,14 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     }
 
     private Mono<AttemptResult> acquire(AcquireCommand command, Duration checkInterval) {
-        Duration claim = claimTime.compareTo(command.leaseTime()) < 0 ? claimTime : command.leaseTime();
+        Duration claim = times.claimTimeFor(command.leaseTime());
         List<Object> parameters = List.of(
                 command.name(),
                 LockCalls.uuid(command.holder()),
-                LockCalls.millis(command.leaseTime()),
-                LockCalls.millis(checkInterval),
+                SqlValues.millis(command.leaseTime()),
+                SqlValues.millis(checkInterval),
                 channel,
-                LockCalls.millis(claim),
+                SqlValues.millis(claim),
                 command.tokenAbove(),
                 command.permits().count(),
                 command.permits().limit());
@@ -64,7 +66,7 @@ final class PostgresPermits implements LockBackend, WaitQueue {
                         command.name(),
                         ACQUIRE,
                         parameters,
-                        row -> LockCalls.attempt(LockCalls.value(row, 0, Long[].class), command.leaseTime(), null)))
+                        row -> LockCalls.attempt(SqlValues.value(row, 0, Long[].class), command.leaseTime(), null)))
                 .map(rows -> rows.get(0));
     }
 
@@ -79,7 +81,7 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     public Mono<Boolean> release(String name, Holder holder) {
         List<Object> parameters = List.of(name, LockCalls.uuid(holder));
         return connections
-                .onPool(new SqlCall<>(name, RELEASE, parameters, row -> LockCalls.value(row, 0, Boolean.class)))
+                .onPool(new SqlCall<>(name, RELEASE, parameters, row -> SqlValues.value(row, 0, Boolean.class)))
                 .map(rows -> rows.get(0));
     }
 

@@ -6,7 +6,9 @@ import io.r2dbc.spi.Connection;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
@@ -52,7 +54,7 @@ final class PostgresSignals {
         return connections
                 .dedicated()
                 .flatMapMany(this::listen)
-                .onErrorMap(e -> PostgresErrors.ofStatement(PostgresErrors.NO_LOCK, e))
+                .onErrorMap(e -> PostgresErrors.ofStatement(BackendCall.NO_LOCK, e))
                 .publishOn(Schedulers.parallel());
     }
 
@@ -134,6 +136,6 @@ final class PostgresSignals {
                                 Integer.parseInt(words[2]),
                                 words[3].equals("1"),
                                 Duration.ofMillis(Long.parseLong(words[4]))),
-                        LockCalls.micros(Long.parseLong(words[5])));
+                        SqlValues.micros(Long.parseLong(words[5])));
     }
 }

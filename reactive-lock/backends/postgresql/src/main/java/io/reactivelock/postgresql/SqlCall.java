@@ -6,6 +6,9 @@ import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
+import io.reactivelock.sql.internal.BackendCall;
+import io.reactivelock.sql.internal.BorrowedConnection;
+import io.reactivelock.sql.internal.SqlValues;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -15,13 +18,14 @@ import reactor.core.publisher.Mono;
 /**
  * One auto-commit statement, with its parameters and the reader of its rows.
  *
- * @param what the lock name for error messages, or {@link PostgresErrors#NO_LOCK}
+ * @param what the lock name for error messages, or {@link BackendCall#NO_LOCK}
  * @param sql the SQL text
  * @param parameters the values of the placeholders, in order
  * @param reader converts a row
  * @param <T> the type of a converted row
  */
-record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? super Readable, ? extends T> reader) {
+record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? super Readable, ? extends T> reader)
+        implements BackendCall<T> {
     /** Success, warning and no data; every other class of SQLSTATE is an error. */
     private static final Set<String> NOTICES = Set.of("00", "01", "02");
 
@@ -29,7 +33,8 @@ record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? s
     private static final String BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
     /** Sends the statement and reads the whole reply, because only its end confirms the commit. */
-    Mono<List<T>> on(Connection connection) {
+    @Override
+    public Mono<List<T>> on(Connection connection) {
         Flux<T> rows = sent(connection);
         return (needsTransaction(connection)
                         ? Flux.mergeSequential(command(connection, BEGIN), rows, command(connection, "COMMIT"))
@@ -38,19 +43,22 @@ record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? s
                 .onErrorStop(); // a subscriber's onErrorContinue must not skip an error of the server
     }
 
+    /** A call with its own transaction can fail inside it. That error stands, because the COMMIT is already sent. */
+    @Override
+    public Mono<List<T>> on(BorrowedConnection borrowed) {
+        Mono<List<T>> rows = on(borrowed.connection());
+        return needsTransaction(borrowed.connection())
+                ? borrowed.unlessInTransaction(rows).doOnError(e -> borrowed.markUnusable())
+                : borrowed.inAutoCommit(rows);
+    }
+
     /** A statement that has waited for a row must see the row's latest version, which needs READ COMMITTED. */
-    static boolean needsTransaction(Connection connection) {
+    private static boolean needsTransaction(Connection connection) {
         return !IsolationLevel.READ_COMMITTED.equals(connection.getTransactionIsolationLevel());
     }
 
     private Flux<T> sent(Connection connection) {
-        return Flux.defer(() -> {
-            Statement statement = connection.createStatement(sql);
-            for (int i = 0; i < parameters.size(); i++) {
-                statement.bind(i, parameters.get(i));
-            }
-            return answer(statement);
-        });
+        return Flux.defer(() -> answer(SqlValues.bound(connection, sql, parameters)));
     }
 
     private Flux<T> command(Connection connection, String command) {

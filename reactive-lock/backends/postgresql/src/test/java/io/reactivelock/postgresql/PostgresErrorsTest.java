@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcNonTransientResourceException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.sql.internal.BackendCall;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -63,7 +64,7 @@ class PostgresErrorsTest {
     void messages() {
         assertThat(PostgresErrors.ofConnecting("order:42", answer("28P01")))
                 .hasMessage("lock 'order:42': cannot connect to PostgreSQL; check the user and the password (words)");
-        assertThat(PostgresErrors.ofConnecting(PostgresErrors.NO_LOCK, answer("08001")))
+        assertThat(PostgresErrors.ofConnecting(BackendCall.NO_LOCK, answer("08001")))
                 .hasMessage("cannot connect to PostgreSQL; check the address and that the server is running (words)");
         assertThat(PostgresErrors.ofStatement("a", new R2dbcNonTransientResourceException("x".repeat(10_000), "42501"))
                         .getMessage())

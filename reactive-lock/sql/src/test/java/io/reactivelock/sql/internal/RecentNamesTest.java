@@ -1,4 +1,4 @@
-package io.reactivelock.postgresql;
+package io.reactivelock.sql.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,8 +6,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class FreedNamesTest {
-    private final FreedNames names = new FreedNames();
+class RecentNamesTest {
+    private final RecentNames names = new RecentNames();
 
     @Test
     @DisplayName("most of a thousand similar names are known, each once")

@@ -1,15 +1,14 @@
-package io.reactivelock.postgresql;
+package io.reactivelock.sql.internal;
 
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * The names that this client has recently released without waiters. Such a lock probably has a row and is free, so the
- * cheapest statement can take it. Thread-safe.
+ * A lossy set of lock names, from which a backend guesses the cheapest statement for a lock. Thread-safe.
  *
  * <p>The server checks every grant, so a wrong guess only costs time. The table therefore keeps hash codes in 64 KB,
  * and a new name replaces an older name in the same slot.
  */
-final class FreedNames {
+public final class RecentNames {
     private static final int SLOT_BITS = 14;
     private static final int EMPTY = 0;
 
@@ -18,13 +17,13 @@ final class FreedNames {
 
     private final AtomicIntegerArray slots = new AtomicIntegerArray(1 << SLOT_BITS);
 
-    void add(String name) {
+    public void add(String name) {
         int hash = hash(name);
         slots.set(slot(hash), hash);
     }
 
     /** Forgets the name, and returns whether it was known. */
-    boolean remove(String name) {
+    public boolean remove(String name) {
         int hash = hash(name);
         return slots.compareAndSet(slot(hash), hash, EMPTY);
     }

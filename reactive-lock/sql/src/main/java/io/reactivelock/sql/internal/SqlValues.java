@@ -1,0 +1,60 @@
+package io.reactivelock.sql.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Readable;
+import io.r2dbc.spi.Statement;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Conversions of parameters, columns and scripts that do not depend on the database. */
+public final class SqlValues {
+    private static final int LONGEST_QUOTE = 200;
+
+    private SqlValues() {}
+
+    /** Creates a statement, and binds its placeholders in order. */
+    public static Statement bound(Connection connection, String sql, List<?> parameters) {
+        Statement statement = connection.createStatement(sql);
+        for (int i = 0; i < parameters.size(); i++) {
+            statement.bind(i, parameters.get(i));
+        }
+        return statement;
+    }
+
+    /** Reads a column that is never null. */
+    public static <T> T value(Readable row, int index, Class<T> type) {
+        return Objects.requireNonNull(row.get(index, type));
+    }
+
+    /** Converts a reading of the server's clock, in microseconds. */
+    public static Duration micros(long micros) {
+        return Duration.ofSeconds(micros / 1_000_000, micros % 1_000_000 * 1_000);
+    }
+
+    /** Converts to milliseconds, rounding up. */
+    public static Long millis(Duration duration) {
+        return duration.plusNanos(999_999).toMillis();
+    }
+
+    /** Reads and closes a resource. The caller opens it, because a named module hides its resources. */
+    public static String script(@Nullable InputStream resource, String name) {
+        try (InputStream in = Objects.requireNonNull(resource, name)) {
+            return new String(in.readAllBytes(), UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns the beginning of a driver's message, for the backend's own message. */
+    public static String quote(Throwable error) {
+        String said = Objects.toString(error.getMessage(), error.toString()).replace("/<unresolved>", "");
+        return said.length() <= LONGEST_QUOTE ? said : said.substring(0, LONGEST_QUOTE) + "...";
+    }
+}
