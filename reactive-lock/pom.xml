@@ -20,6 +20,7 @@
     <module>sql</module>
     <module>backends/redis</module>
     <module>backends/postgresql</module>
+    <module>backends/mysql</module>
     <module>backends/etcd</module>
     <module>backends/zookeeper</module>
     <module>backends/mongodb</module>

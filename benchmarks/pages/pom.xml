@@ -75,6 +75,10 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-mysql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-sqlserver</artifactId>
     </dependency>
     <dependency>

@@ -81,6 +81,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>reactive-lock-mysql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>reactive-lock-sqlserver</artifactId>
         <version>${project.version}</version>
       </dependency>

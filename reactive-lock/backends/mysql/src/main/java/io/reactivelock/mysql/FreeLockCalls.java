@@ -1,0 +1,98 @@
+package io.reactivelock.mysql;
+
+import static io.reactivelock.mysql.MySqlValues.ENDLESS;
+import static io.reactivelock.mysql.MySqlValues.NOW;
+import static io.reactivelock.mysql.MySqlValues.WRITABLE;
+import static io.reactivelock.mysql.MySqlValues.bytes;
+import static io.reactivelock.mysql.MySqlValues.number;
+import static io.reactivelock.sql.internal.SqlValues.bound;
+import static io.reactivelock.sql.internal.SqlValues.millis;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Statement;
+import io.reactivelock.Holder;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.sql.internal.MySqlFailure;
+import java.util.List;
+
+/**
+ * The plain statements for a lock without waiters. A procedure nearly doubles the server's work. Each statement can
+ * miss, and the caller then sends the procedure. They work at every isolation level, because each writes one row by its
+ * primary key.
+ *
+ * <p>The servers return a token in different ways. MariaDB has {@code RETURNING}, but only for an insert. MySQL puts
+ * the argument of {@code LAST_INSERT_ID} into its reply, but r2dbc-mariadb rejects it after an insert that updated.
+ */
+final class FreeLockCalls {
+    private static final String IS_FREE = "held_until <= " + NOW + " AND queued = served";
+    private static final String NEXT_TOKEN = "GREATEST(token + tokens, " + NOW + ")";
+    private static final String LEASE_END = NOW + " + ?";
+
+    /** A read-only server gets no name, and so fails the statement. */
+    private static final String INSERT = "INSERT INTO reactive_lock (name, holder, client, held_until, token)"
+            + " VALUES (IF(" + WRITABLE + ", ?, NULL), ?, ?, " + LEASE_END + ", ";
+
+    private static final int NULL_NAME = 1048;
+
+    /** Only the last assignment changes the condition, so the mode SIMULTANEOUS_ASSIGNMENT makes no difference. */
+    private static final String MARIADB_TAKE = INSERT + NOW + ") ON DUPLICATE KEY UPDATE"
+            + " token = IF(" + IS_FREE + ", " + NEXT_TOKEN + ", token),"
+            + " tokens = IF(" + IS_FREE + ", 1, tokens),"
+            + " holder = IF(" + IS_FREE + ", VALUES(holder), holder),"
+            + " client = IF(" + IS_FREE + ", VALUES(client), client),"
+            + " released = NULLIF(released, VALUES(holder)),"
+            + " held_until = IF(" + IS_FREE + ", VALUES(held_until), held_until)"
+            + " RETURNING IF(holder = ? AND held_until = " + LEASE_END + ", token, 0) AS taken";
+
+    private static final String MYSQL_INSERT =
+            INSERT + "LAST_INSERT_ID(" + NOW + ")) ON DUPLICATE KEY UPDATE token = token + LAST_INSERT_ID(0)";
+
+    private static final String MYSQL_UPDATE = "UPDATE reactive_lock SET token = LAST_INSERT_ID(" + NEXT_TOKEN + "),"
+            + " tokens = 1, holder = ?, client = ?, released = NULLIF(released, ?), held_until = " + LEASE_END
+            + " WHERE name = ? AND " + IS_FREE + " AND " + WRITABLE;
+
+    /** The name of no column. A driver that appends {@code RETURNING} thus fails, and never reads a foreign token. */
+    private static final String INSERT_ID = "insert_id";
+
+    private static final String FREE = "UPDATE reactive_lock SET released = ?, holder = NULL, held_until = " + NOW
+            + " WHERE name = ? AND holder = ? AND queued = served"
+            + " AND held_until > " + NOW + " AND held_until <= " + ENDLESS + " AND " + WRITABLE;
+
+    private FreeLockCalls() {}
+
+    /** Returns whether {@link #take} can grant the command. */
+    static boolean isUsual(AcquireCommand command) {
+        return command.tokens() == 1 && command.tokenAbove() == 0;
+    }
+
+    /**
+     * Returns a call that grants a {@linkplain #isUsual usual} command and emits the token, or else emits 0 or no row.
+     *
+     * @param hasRow the guess whether the lock has a row; on MySQL, a wrong guess misses
+     */
+    static MySqlCall<Long> take(AcquireCommand command, byte[] client, boolean hasRow) {
+        return new MySqlCall<Long>(
+                        command.name(),
+                        false,
+                        connection -> MySqlCall.read(take(connection, command, client, hasRow), row -> number(row, 0)))
+                .emptyOn(e -> MySqlFailure.number(e) == NULL_NAME);
+    }
+
+    private static Statement take(Connection connection, AcquireCommand command, byte[] client, boolean hasRow) {
+        byte[] name = bytes(command.name());
+        byte[] holder = bytes(command.holder());
+        Long lease = 1_000 * millis(command.leaseTime());
+        if (connection.getMetadata().getDatabaseVersion().contains("MariaDB")) {
+            return bound(connection, MARIADB_TAKE, List.of(name, holder, client, lease, holder, lease));
+        }
+        Statement statement = hasRow
+                ? bound(connection, MYSQL_UPDATE, List.of(holder, client, holder, lease, name))
+                : bound(connection, MYSQL_INSERT, List.of(name, holder, client, lease));
+        return statement.returnGeneratedValues(INSERT_ID);
+    }
+
+    /** Returns a call that ends a running lease without waiters and emits 1, or else emits 0. */
+    static MySqlCall<Long> free(String name, Holder holder) {
+        return MySqlCall.count(name, FREE, List.of(bytes(holder), bytes(name), bytes(holder)));
+    }
+}

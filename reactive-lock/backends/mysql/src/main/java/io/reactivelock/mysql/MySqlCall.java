@@ -1,0 +1,100 @@
+package io.reactivelock.mysql;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Readable;
+import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Statement;
+import io.reactivelock.sql.internal.BackendCall;
+import io.reactivelock.sql.internal.BorrowedConnection;
+import io.reactivelock.sql.internal.SqlValues;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * One plain statement in auto-commit mode, or one call of a procedure that begins and commits its own transaction.
+ *
+ * <p>Each reply is read to its end. Only the end confirms the commit, and after a cancel r2dbc-mariadb closes the
+ * connection when the last packet of a procedure arrives.
+ *
+ * @param what the lock name for error messages, or {@link BackendCall#NO_LOCK}
+ * @param procedure whether the call works in any commit mode, and refuses an open transaction by itself
+ * @param exchange sends the statement and emits its converted rows
+ * @param <T> the type of a converted row
+ */
+record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<List<T>>> exchange)
+        implements BackendCall<T> {
+    /** The first statement fails in an open transaction, which the last would commit. The second undoes the first. */
+    private static final List<String> TO_AUTO_COMMIT = List.of(
+            "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "ROLLBACK AND NO CHAIN NO RELEASE", "SET autocommit = 1");
+
+    /** Returns a call that emits the rows of a query or a procedure. */
+    static <T> MySqlCall<T> rows(String what, String sql, List<?> parameters, Function<? super Readable, T> reader) {
+        return new MySqlCall<>(
+                what,
+                sql.startsWith("CALL "),
+                connection -> read(SqlValues.bound(connection, sql, parameters), reader));
+    }
+
+    /** Returns a call that emits one number: the rows that a plain statement has matched. */
+    static MySqlCall<Long> count(String what, String sql, List<?> parameters) {
+        return new MySqlCall<>(
+                what, false, connection -> count(connection, sql, parameters).map(List::of));
+    }
+
+    static <T> Mono<List<T>> read(Statement statement, Function<? super Readable, T> reader) {
+        return Flux.from(statement.execute())
+                .concatMap(result -> result.map(reader))
+                .collectList();
+    }
+
+    private static Mono<Long> count(Connection connection, String sql, List<?> parameters) {
+        return Flux.defer(() -> SqlValues.bound(connection, sql, parameters).execute())
+                .concatMap(Result::getRowsUpdated)
+                .reduce(0L, Long::sum);
+    }
+
+    /** Returns a call that emits no rows instead of an expected error, and so keeps its connection. */
+    MySqlCall<T> emptyOn(Predicate<Throwable> expected) {
+        return new MySqlCall<>(
+                what, procedure, connection -> exchange.apply(connection).onErrorReturn(expected, List.of()));
+    }
+
+    @Override
+    public Mono<List<T>> on(Connection connection) {
+        Mono<List<T>> rows = sent(connection);
+        // a subscriber's onErrorContinue must not skip an error of the server (G11)
+        return (connection.isAutoCommit() ? rows : toAutoCommit(connection).then(rows)).onErrorStop();
+    }
+
+    /**
+     * A plain statement on a connection with {@code autocommit = 0} switches that setting for its own duration. With a
+     * separate COMMIT instead, a paused client would keep the row locked.
+     */
+    @Override
+    public Mono<List<T>> on(BorrowedConnection borrowed) {
+        Connection connection = borrowed.connection();
+        if (procedure) {
+            return sent(connection).onErrorStop();
+        }
+        if (connection.isAutoCommit()) {
+            return borrowed.inAutoCommit(sent(connection)).onErrorStop();
+        }
+        return on(connection)
+                .delayUntil(rows -> count(connection, "SET autocommit = 0", List.of()))
+                .doOnError(e -> borrowed.markUnusable())
+                .onErrorStop();
+    }
+
+    private Mono<List<T>> sent(Connection connection) {
+        return Mono.defer(() -> exchange.apply(connection));
+    }
+
+    private static Mono<Void> toAutoCommit(Connection connection) {
+        return Flux.fromIterable(TO_AUTO_COMMIT)
+                .concatMap(sql -> count(connection, sql, List.of()))
+                .then();
+    }
+}

@@ -1,0 +1,270 @@
+package io.reactivelock.mysql;
+
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.Holder;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.Consistency;
+import io.reactivelock.spi.LeaseTimes;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LossSignals;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.spi.WaitQueue;
+import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.RecentNames;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * A lock backend for MySQL 8.0.29 and MariaDB 10.11 or newer, using R2DBC. Add the driver r2dbc-mariadb or r2dbc-mysql;
+ * each works with both servers.
+ *
+ * <pre>{@code
+ * MySqlLockBackend backend = MySqlLockBackend.create(pool);
+ * backend.createSchema().block(); // or use a migration tool
+ * LockClient locks = LockClient.create(backend);
+ * }</pre>
+ *
+ * <p>Create the first backend of a JVM where blocking is allowed. Each call borrows a pooled connection for one
+ * statement. Renewals and signals each use one dedicated connection, opened on first use. Connections that reject
+ * writes or stay silent are replaced.
+ *
+ * <p>Results arrive on the driver's threads, and signals on Reactor's parallel scheduler; do not block them. This class
+ * is thread-safe.
+ *
+ * <p>{@linkplain Consistency#FAILOVER_CAN_GRANT_TWICE A failover can grant a lock twice}. Protect your data with a
+ * fencing guard.
+ *
+ * <p>{@link #close()} closes the dedicated connections. Your pool stays open.
+ *
+ * <p>See {@code docs/stores/mysql.md} for stored data, permissions, limits and proxies.
+ */
+public final class MySqlLockBackend implements LockBackend, WaitQueue {
+    private static final LeaseTimes LEASE_TIMES =
+            new LeaseTimes(Duration.ofMillis(1), Duration.ofDays(365), Duration.ofMillis(1));
+
+    private static final int CLEANED_PER_CALL = 10_000;
+
+    private final ConnectionFactory pool;
+    private final ConnectionFactory direct;
+    private final BackendTimes times;
+    private final MySqlSchema schema;
+    private final MySqlConnections connections;
+    private final Doorbell doorbell;
+    private final BatchRenewal renewal;
+
+    /** The names that were recently held by another client or had waiters. A plain statement would miss them. */
+    private final RecentNames contended = new RecentNames();
+
+    /** The names that this client has recently released. Such a lock probably has a row. */
+    private final RecentNames freed = new RecentNames();
+
+    private MySqlLockBackend(ConnectionFactory pool, ConnectionFactory direct, BackendTimes times) {
+        this.pool = pool;
+        this.direct = direct;
+        this.times = times;
+        this.schema = new MySqlSchema(pool, times.replyTimeout());
+        this.connections = new MySqlConnections(pool, direct, times.replyTimeout());
+        this.doorbell = new Doorbell(connections, direct, times);
+        this.renewal = new BatchRenewal(connections, doorbell, "reactive_lock", "held_until", "TRUE");
+    }
+
+    /**
+     * Creates a backend on your pool. The dedicated connections come from the factory that the pool wraps. The first
+     * call in a JVM blocks, because it reads SQL from the class path.
+     *
+     * @param pool a connection pool, or a plain factory, which then connects for every call; the backend never closes
+     *     it
+     * @return the backend
+     */
+    public static MySqlLockBackend create(ConnectionFactory pool) {
+        return create(pool, PooledConnections.bare(Objects.requireNonNull(pool, "pool")));
+    }
+
+    /**
+     * Creates a backend on your pool, with a separate factory for renewals and signals. Use that factory to bypass a
+     * proxy that shares sessions. Or give it its own event loops, so that work that blocks a driver thread cannot delay
+     * renewals.
+     *
+     * @param pool the connection pool; the backend never closes it
+     * @param direct opens the dedicated connections, as the pool's user; must not be a pool, and is never closed by the
+     *     backend
+     * @return the backend
+     */
+    public static MySqlLockBackend create(ConnectionFactory pool, ConnectionFactory direct) {
+        return new MySqlLockBackend(
+                Objects.requireNonNull(pool, "pool"), Objects.requireNonNull(direct, "direct"), BackendTimes.DEFAULT);
+    }
+
+    /**
+     * Sets the time that a waiter has to claim a lock after a hand-off. A dead waiter delays the queue by this time. A
+     * shorter lease time replaces it.
+     *
+     * <p>Choose a time well above a round trip plus garbage collection pauses. A waiter that claims too late loses the
+     * hand-off and asks again.
+     *
+     * @param value 10 ms to 1 minute, in whole milliseconds; default 1 s
+     * @return a copy with its own dedicated connections; use it instead of this backend
+     * @throws IllegalArgumentException if the value is out of range
+     */
+    public MySqlLockBackend claimTime(Duration value) {
+        return new MySqlLockBackend(pool, direct, times.withClaimTime(value));
+    }
+
+    /**
+     * Sets how long a statement waits for a connection and the reply. A connection that has not replied by then is
+     * closed.
+     *
+     * <p>Choose less than a third of your lease times, so that a renewal on a lost connection is retried in time.
+     *
+     * @param value 1 ms to 1 day; default 5 s
+     * @return a copy with its own dedicated connections; use it instead of this backend
+     * @throws IllegalArgumentException if the value is out of range
+     */
+    public MySqlLockBackend replyTimeout(Duration value) {
+        return new MySqlLockBackend(pool, direct, times.withReplyTimeout(value));
+    }
+
+    /**
+     * Creates missing tables and procedures. The call changes no lock and is idempotent, even if several processes run
+     * it at once. Migration tools can run the same SQL from the resources in {@code io/reactivelock/mysql}.
+     *
+     * @return a Mono that completes when the schema is ready, or fails with a
+     *     {@link io.reactivelock.LockBackendException}
+     */
+    public Mono<Void> createSchema() {
+        return schema.create();
+    }
+
+    /**
+     * Deletes the rows of up to 10,000 lock names that have not been used for the given time, and the rows that dead
+     * clients have left. Call it regularly if you use many short-lived names, such as {@code order:42}.
+     *
+     * <p>The next fencing token of a deleted name comes from the server's clock. Choose a time longer than any backward
+     * step of that clock, so that tokens keep rising.
+     *
+     * @param unused how long a name must have been unused; at least 1 minute
+     * @return a Mono that emits the number of deleted lock rows, or fails with a
+     *     {@link io.reactivelock.LockBackendException}
+     * @throws IllegalArgumentException if the time is shorter than 1 minute or longer than 36,500 days
+     */
+    public Mono<Long> clean(Duration unused) {
+        Duration age = BackendTimes.requireUnused(unused);
+        return connections.onlyRow(LockCalls.clean(age, CLEANED_PER_CALL));
+    }
+
+    @Override
+    public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
+        return attempt(command, Duration.ZERO);
+    }
+
+    @Override
+    public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
+        return attempt(command, checkInterval);
+    }
+
+    /** Calls the procedure, unless the lock is probably free and the plain statement takes it. */
+    private Mono<AttemptResult> attempt(AcquireCommand command, Duration checkInterval) {
+        return Mono.defer(() -> {
+            boolean hasRow = freed.remove(command.name());
+            if (contended.remove(command.name()) || !FreeLockCalls.isUsual(command)) {
+                return acquire(command, checkInterval);
+            }
+            return connections
+                    .onPool(FreeLockCalls.take(command, doorbell.client(), hasRow))
+                    .flatMap(tokens -> tokens.isEmpty() || tokens.get(0) == 0
+                            ? acquire(command, checkInterval)
+                            : Mono.just(new AttemptResult.Granted(tokens.get(0), 1, false, command.leaseTime())));
+        });
+    }
+
+    private Mono<AttemptResult> acquire(AcquireCommand command, Duration checkInterval) {
+        Duration claimTime = times.claimTimeFor(command.leaseTime());
+        return connections
+                .onlyRow(LockCalls.acquire(command, doorbell.heardIn(checkInterval), doorbell.client(), claimTime))
+                .doOnNext(result -> {
+                    if (!(result instanceof AttemptResult.Granted grant) || grant.contended()) {
+                        contended.add(command.name());
+                    }
+                });
+    }
+
+    @Override
+    public Flux<RenewalResult> renew(List<Renewal> renewals) {
+        return renewal.renew(renewals);
+    }
+
+    @Override
+    public Mono<Boolean> release(String name, Holder holder) {
+        return Mono.defer(() -> {
+            freed.add(name);
+            return contended.remove(name)
+                    ? handOff(name, holder)
+                    : connections
+                            .onlyRow(FreeLockCalls.free(name, holder))
+                            .flatMap(count -> count == 1 ? Mono.just(true) : handOff(name, holder));
+        });
+    }
+
+    private Mono<Boolean> handOff(String name, Holder holder) {
+        return connections.onlyRow(LockCalls.release(name, holder)).map(released -> {
+            if (released.contended()) {
+                contended.add(name);
+            }
+            return released.held();
+        });
+    }
+
+    @Override
+    public Mono<Void> leave(String name, Holder holder) {
+        return connections.onlyRow(LockCalls.leave(name, holder)).then();
+    }
+
+    @Override
+    public Flux<WaitSignal> signals() {
+        return doorbell.signals();
+    }
+
+    @Override
+    public Optional<LossSignals> lossSignals() {
+        return Optional.of(doorbell);
+    }
+
+    @Override
+    public Optional<WaitQueue> waitQueue() {
+        return Optional.of(this);
+    }
+
+    @Override
+    public Consistency consistency() {
+        return Consistency.FAILOVER_CAN_GRANT_TWICE;
+    }
+
+    @Override
+    public LeaseTimes leaseTimes() {
+        return LEASE_TIMES;
+    }
+
+    @Override
+    public Mono<Void> connect() {
+        return connections.onDedicated(LockCalls.ping()).then(ping());
+    }
+
+    @Override
+    public Mono<Void> ping() {
+        return connections.onlyRow(LockCalls.ping()).then();
+    }
+
+    /** Closes the dedicated connections. The pool stays open, and calls that use only the pool keep working. */
+    @Override
+    public Mono<Void> close() {
+        return Mono.when(doorbell.close(), connections.close());
+    }
+}

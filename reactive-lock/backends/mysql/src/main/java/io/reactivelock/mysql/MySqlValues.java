@@ -1,0 +1,42 @@
+package io.reactivelock.mysql;
+
+import static io.reactivelock.sql.internal.SqlValues.value;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.r2dbc.spi.Readable;
+import io.reactivelock.Holder;
+import java.nio.ByteBuffer;
+
+/** The stored forms of names, holders and times. */
+final class MySqlValues {
+    /** The server's time at the start of the statement, in microseconds since 1970. No time zone affects it. */
+    static final String NOW = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
+
+    /** The year 10000. A row that is held for longer was edited by hand. (A9) */
+    static final long ENDLESS = 253_402_300_800_000_000L;
+
+    /** A read-only server accepts the writes of a privileged user, so each plain write has this condition. */
+    static final String WRITABLE = "CONCAT(@@global.read_only) IN ('0', 'OFF')";
+
+    private MySqlValues() {}
+
+    static byte[] bytes(String name) {
+        return name.getBytes(UTF_8);
+    }
+
+    static byte[] bytes(Holder holder) {
+        return ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(holder.high())
+                .putLong(holder.low())
+                .array();
+    }
+
+    static Holder holder(Readable row, int index) {
+        ByteBuffer bytes = ByteBuffer.wrap(value(row, index, byte[].class));
+        return new Holder(bytes.getLong(), bytes.getLong());
+    }
+
+    static long number(Readable row, int index) {
+        return value(row, index, Long.class);
+    }
+}

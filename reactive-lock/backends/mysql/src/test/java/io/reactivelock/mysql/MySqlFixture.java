@@ -1,0 +1,154 @@
+package io.reactivelock.mysql;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.Holder;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlServer;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/** A backend with a database and an ordinary user of its own. Closes the backends and pools that it creates. */
+final class MySqlFixture implements AutoCloseable {
+    static final Duration PATIENCE = Duration.ofMinutes(2);
+    static final Duration CHECK = Duration.ofMinutes(1);
+    static final Duration LEASE = Duration.ofMinutes(10);
+
+    /** The driver of all tests that name none: {@code -Dreactivelock.mysql.driver=mysql} selects r2dbc-mysql. */
+    static final Function<MySqlDatabase, String> DRIVER =
+            "mysql".equals(System.getProperty("reactivelock.mysql.driver"))
+                    ? MySqlDatabase::r2dbcMysqlUrl
+                    : MySqlDatabase::r2dbcMariadbUrl;
+
+    final MySqlServer server;
+    final MySqlDatabase database;
+    final ConnectionPool pool;
+    final MySqlLockBackend backend;
+    private final Function<MySqlDatabase, String> driver;
+    private final List<MySqlLockBackend> backends = new CopyOnWriteArrayList<>();
+    private final List<ConnectionPool> pools = new CopyOnWriteArrayList<>();
+
+    MySqlFixture(MySqlServer server) {
+        this(server, DRIVER);
+    }
+
+    /** @param driver returns the URL of a database */
+    MySqlFixture(MySqlServer server, Function<MySqlDatabase, String> driver) {
+        this.server = server;
+        this.driver = driver;
+        database = server.newDatabase();
+        pool = pool(factory(database), 16);
+        backend = otherBackend();
+        backend.createSchema().block(PATIENCE);
+    }
+
+    /** Returns another client's backend over the same locks. */
+    MySqlLockBackend otherBackend() {
+        return own(MySqlLockBackend.create(pool));
+    }
+
+    /** Returns a backend with a small pool for another user or address. */
+    MySqlLockBackend backendOn(MySqlDatabase other) {
+        return own(MySqlLockBackend.create(pool(factory(other), 4)));
+    }
+
+    /** Returns a copy that waits for longer than a busy machine takes. */
+    MySqlLockBackend own(MySqlLockBackend other) {
+        MySqlLockBackend patient = other.replyTimeout(PATIENCE);
+        backends.add(patient);
+        return patient;
+    }
+
+    ConnectionFactory factory(MySqlDatabase other) {
+        return ConnectionFactories.get(driver.apply(other) + "&connectTimeout=" + PATIENCE);
+    }
+
+    ConnectionPool pool(ConnectionFactory factory, int size) {
+        ConnectionPool created = new ConnectionPool(ConnectionPoolConfiguration.builder(factory)
+                .initialSize(0)
+                .maxSize(size)
+                .build());
+        pools.add(created);
+        return created;
+    }
+
+    static Holder holder() {
+        ThreadLocalRandom random = ThreadLocalRandom.current();
+        return new Holder(random.nextLong(), random.nextLong());
+    }
+
+    /** Returns the holder as an SQL literal. */
+    static String literal(Holder holder) {
+        return "x'" + HexFormat.of().formatHex(MySqlValues.bytes(holder)) + "'";
+    }
+
+    static AcquireCommand command(String name, Holder holder) {
+        return new AcquireCommand(name, holder, LEASE, 0, 1);
+    }
+
+    static Renewal renewal(String name, Holder holder) {
+        return new Renewal(name, holder, LEASE);
+    }
+
+    AttemptResult tryAcquire(String name, Holder holder) {
+        return get(backend.tryAcquire(command(name, holder)));
+    }
+
+    AttemptResult enqueue(String name, Holder holder) {
+        return get(backend.enqueue(command(name, holder), CHECK));
+    }
+
+    boolean release(String name, Holder holder) {
+        return get(backend.release(name, holder));
+    }
+
+    /** Returns the token of a grant; any other answer fails the test. */
+    static long token(AttemptResult result) {
+        return ((AttemptResult.Granted) result).token();
+    }
+
+    static <T> T get(Mono<T> mono) {
+        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
+    }
+
+    /** Runs statements in one new session. */
+    void execute(String... statements) {
+        database.execute(statements);
+    }
+
+    /** Returns the first value of a query as text, or "" if it has no row. */
+    String query(String sql) {
+        List<String> column = database.execute(sql);
+        return column.isEmpty() ? "" : String.valueOf(column.get(0));
+    }
+
+    static void await(String what, BooleanSupplier condition) {
+        Mono.fromSupplier(condition::getAsBoolean)
+                .subscribeOn(Schedulers.boundedElastic())
+                .filter(met -> met)
+                .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(10), Schedulers.boundedElastic()))
+                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + what)))
+                .block();
+    }
+
+    /** A pool fails to close a connection that a test has cut. */
+    @Override
+    public void close() {
+        Flux.fromIterable(backends).flatMap(MySqlLockBackend::close).blockLast(PATIENCE);
+        Flux.fromIterable(pools).flatMap(each -> each.close().onErrorComplete()).blockLast(PATIENCE);
+    }
+}
