@@ -348,6 +348,16 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-mysql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-mysql-sql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>fencing-guard-sqlserver</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -875,7 +885,7 @@
             <arg>-Xlint:all,-processing,-classfile</arg>
             <arg>-Werror</arg>
             <arg>-Xdoclint:${doclint.groups}</arg>
-            <arg>-Xdoclint/package:-io.reactivelock.internal,-io.reactivelock.fencing.r2dbc.internal,-io.reactivelock.sql.internal</arg>
+            <arg>-Xdoclint/package:-io.reactivelock.internal,-io.reactivelock.fencing.r2dbc.internal,-io.reactivelock.fencing.mysql.internal,-io.reactivelock.sql.internal</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
           </compilerArgs>

@@ -14,7 +14,9 @@
   <modules>
     <module>core</module>
     <module>postgresql</module>
+    <module>mysql-sql</module>
     <module>r2dbc</module>
+    <module>mysql</module>
     <module>redis</module>
     <module>mongodb</module>
     <module>dynamodb</module>

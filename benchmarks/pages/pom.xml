@@ -99,6 +99,10 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard-mysql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-sqlserver</artifactId>
     </dependency>
     <dependency>

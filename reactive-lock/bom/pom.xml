@@ -161,6 +161,16 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-mysql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-mysql-sql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>fencing-guard-sqlserver</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -8,6 +8,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.fencing.r2dbc.internal.MySqlConnections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -16,7 +17,8 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
 /**
- * The fencing guard for PostgreSQL 13 and newer, over R2DBC.
+ * The fencing guard over R2DBC. This page describes it on PostgreSQL 13 and newer. A pool for MySQL or MariaDB gets the
+ * guard for these servers, whose differences {@code MySqlFencingGuard} in {@code fencing-guard-mysql} describes.
  *
  * <pre>{@code
  * R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
@@ -55,8 +57,11 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * @return the guard
      */
     static R2dbcFencingGuard create(ConnectionFactory pool, FencingGuardOptions options) {
-        return new DefaultR2dbcFencingGuard(
-                Objects.requireNonNull(pool, "pool"), Objects.requireNonNull(options, "options"));
+        Objects.requireNonNull(pool, "pool");
+        Objects.requireNonNull(options, "options");
+        return MySqlConnections.isMySql(pool)
+                ? new MySqlGuard(pool, options)
+                : new DefaultR2dbcFencingGuard(pool, options);
     }
 
     /**

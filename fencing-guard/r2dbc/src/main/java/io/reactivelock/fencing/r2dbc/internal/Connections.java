@@ -3,11 +3,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
-import io.reactivelock.sql.internal.ConnectionLender;
-import io.reactivelock.sql.internal.ForeignTransactionException;
-import io.reactivelock.sql.internal.NoConnectionException;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -17,20 +13,12 @@ import reactor.core.publisher.Mono;
 
 /** A source of connections for one statement or one transaction. It always returns them. */
 public final class Connections {
-    /**
-     * The number of connections with an open transaction that a call discards before it fails. It equals the default
-     * size of a pool.
-     */
-    private static final int OTHERS = 10;
-
-    private final FencingGuardOptions options;
     private final ReplyTimeouts timeouts;
-    private final ConnectionLender lender;
+    private final CleanConnections connections;
 
     public Connections(ConnectionFactory factory, FencingGuardOptions options) {
-        this.options = options;
         this.timeouts = new ReplyTimeouts(options.replyTimeout());
-        this.lender = new ConnectionLender(factory, timeouts, timeouts);
+        this.connections = new CleanConnections(factory, options, timeouts, R2dbcErrors.ERRORS::ofConnecting);
     }
 
     /** Bounds the wait for the reply to a statement on any connection, including the caller's. */
@@ -94,27 +82,9 @@ public final class Connections {
     }
 
     private <T> Mono<T> use(String what, Function<PostgresSession, Mono<T>> body) {
-        Mono<T> attempt = lender.lend(borrowed -> {
+        return connections.lend(what, borrowed -> {
             PostgresSession session = new PostgresSession(borrowed, timeouts);
             return body.apply(session).onErrorResume(R2dbcErrors.ERRORS::isReadOnly, session::rejected);
         });
-        return onCleanConnection(what, attempt, OTHERS);
-    }
-
-    /** Repeats the attempt after the lender has discarded a connection that arrived with an open transaction. */
-    private <T> Mono<T> onCleanConnection(String what, Mono<T> attempt, int others) {
-        return attempt.onErrorResume(e -> e instanceof ForeignTransactionException && others > 0
-                ? onCleanConnection(what, attempt, others - 1)
-                : Mono.<T>error(translate(what, e)).hide());
-    }
-
-    private Throwable translate(String what, Throwable error) {
-        if (error instanceof NoConnectionException) {
-            Throwable cause = error.getCause();
-            return cause == null
-                    ? FenceErrors.noConnection(what, options)
-                    : R2dbcErrors.ERRORS.ofConnecting(what, cause);
-        }
-        return error instanceof ForeignTransactionException ? FenceErrors.transactionOpen(what) : error;
     }
 }

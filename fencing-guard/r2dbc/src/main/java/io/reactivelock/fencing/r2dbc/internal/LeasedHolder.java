@@ -7,6 +7,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.HolderSilence;
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
@@ -50,6 +51,11 @@ public final class LeasedHolder {
     /** Returns the check with the idle timeout that the lease allows. */
     public FenceCall limited(FenceCall check) {
         return silence == null ? check : silence.in(check);
+    }
+
+    /** Returns how long the holder may block its successor: until the end of its lease, or the idle timeout. */
+    public Duration limit(FencingGuardOptions options) {
+        return silence == null ? options.idleInTransactionTimeout() : silence.limit();
     }
 
     /** Sends keep-alives while the work runs. */

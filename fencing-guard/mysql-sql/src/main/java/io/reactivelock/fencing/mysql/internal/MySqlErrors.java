@@ -1,0 +1,183 @@
+package io.reactivelock.fencing.mysql.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The translation of MySQL's errors into the guard's exceptions. It reads error numbers, because the drivers disagree
+ * about classes and SQLSTATEs. Errors that do not concern the guard are returned unchanged. Immutable.
+ */
+public final class MySqlErrors {
+    /** The number for an error that comes from neither the database nor the network. */
+    public static final int NONE = 0;
+
+    /** The number for a lost connection or a missing reply. */
+    public static final int LOST = 2013;
+
+    /** The number with which an enforced table rejects a write. */
+    public static final int UNGUARDED = 31105;
+
+    /** The number with which a read-only server rejects a write. */
+    public static final int READ_ONLY = 1290;
+
+    private static final int STALE = 31101;
+    private static final int LOCK_TIMEOUT = 1205;
+    private static final Pattern HIGHEST = Pattern.compile("the token is stale, the highest is (\\d+)");
+
+    /** Shutdown, failed reads and writes of packets, and killed sessions. */
+    private static final Set<Integer> CLOSED = Set.of(1053, 1152, 1158, 1159, 1160, 1161, 1927, 2006, LOST, 3169);
+
+    /** A killed or timed-out statement. A procedure stops without its handlers, and its transaction stays open. */
+    private static final Set<Integer> INTERRUPTED = Set.of(1317, 1969, 3024);
+
+    /** A read-only server, a cluster node without a quorum, and an idle session that the server has closed. */
+    private static final Set<Integer> NOT_SERVING = Set.of(READ_ONLY, 1836, 1047, 4031);
+
+    private final ToIntFunction<Throwable> numbers;
+
+    /**
+     * @param numbers returns the server's error number of a driver's exception, or {@link #LOST} or {@link #NONE}
+     */
+    public MySqlErrors(ToIntFunction<Throwable> numbers) {
+        this.numbers = numbers;
+    }
+
+    /** Translates a failure to get a connection. A rejected login and an unknown database are permanent. */
+    public FencingException ofConnecting(String what, Throwable error) {
+        Kind kind = Set.of(1044, 1045, 1049).contains(numbers.applyAsInt(error)) ? Kind.PERMANENT : Kind.TRANSIENT;
+        return failed(what, kind, "no connection: " + error.getMessage(), error);
+    }
+
+    /** Translates a rejected token and a lock timeout of a call that waits only for a fence. Call it first. */
+    public Throwable ofFence(String what, String resource, FencingToken token, Throwable error) {
+        Matcher highest = HIGHEST.matcher(String.valueOf(error.getMessage()));
+        return numbers.applyAsInt(error) == STALE && highest.find()
+                ? new StaleTokenException(resource, token.value(), Long.parseLong(highest.group(1)), error)
+                : ofFence(what, error);
+    }
+
+    /** Explains the lock timeout of a call that waits only for a fence. */
+    public Throwable ofFence(String what, Throwable error) {
+        return numbers.applyAsInt(error) == LOCK_TIMEOUT
+                ? failed(
+                        what,
+                        Kind.TRANSIENT,
+                        "an earlier holder's transaction is still open on this resource; try again ("
+                                + error.getMessage() + ")",
+                        error)
+                : error;
+    }
+
+    /** Translates the error of one of the guard's own statements. Every database error becomes a guard exception. */
+    public Throwable own(String what, Stage stage, Throwable error) {
+        Throwable translated = ofUser(what, stage, error);
+        return translated == error && numbers.applyAsInt(error) != NONE
+                ? failed(what, Kind.PERMANENT, String.valueOf(error.getMessage()), error)
+                : translated;
+    }
+
+    /** Translates the error of a check on the caller's connection, which the guard cannot replace. (E18) */
+    public Throwable ofCaller(String what, Throwable error) {
+        int number = numbers.applyAsInt(error);
+        return number == READ_ONLY || number == 1836
+                ? failed(what, Kind.PERMANENT, "not the primary, or read-only: " + error.getMessage(), error)
+                : own(what, Stage.OPEN, error);
+    }
+
+    /** Translates the error of a statement with user SQL, if it concerns the fence, transaction or connection. */
+    public Throwable ofUser(String what, Stage stage, Throwable error) {
+        FencingException translated = translate(what, stage, numbers.applyAsInt(error), error);
+        return translated == null ? error : translated;
+    }
+
+    /** Explains a missing right to create or drop triggers. */
+    public Throwable ofTriggers(String what, Throwable error) {
+        return Set.of(1142, 1227, 1419).contains(numbers.applyAsInt(error))
+                ? failed(
+                        what,
+                        Kind.PERMANENT,
+                        "needs the TRIGGER right, and with a binary log also SUPER or log_bin_trust_function_creators: "
+                                + error.getMessage(),
+                        error)
+                : error;
+    }
+
+    /** Tells whether the connection must be closed after this error or its direct cause. (G10) */
+    public boolean endsConnection(Throwable error) {
+        int number = numberOrCause(error);
+        return CLOSED.contains(number) || INTERRUPTED.contains(number) || NOT_SERVING.contains(number);
+    }
+
+    /** Tells whether a call found a transaction that it did not begin, and left that transaction alone. */
+    public boolean isForeignTransaction(Throwable error) {
+        return numbers.applyAsInt(error) == 1568;
+    }
+
+    /** Tells whether DDL failed because another session has just created or dropped the same object. */
+    public boolean isAlreadyDone(Throwable error) {
+        return Set.of(1050, 1060, 1304, 1359, 1360).contains(numbers.applyAsInt(error));
+    }
+
+    /** Tells whether {@link MySqlFence#update} wrote nothing because it met a lock or an enforced table. */
+    public boolean needsTransaction(Throwable error) {
+        int number = numberOrCause(error);
+        return number == LOCK_TIMEOUT || number == 3572 || number == UNGUARDED;
+    }
+
+    private int numberOrCause(Throwable error) {
+        Throwable cause = error.getCause();
+        return numbers.applyAsInt(error instanceof FencingException && cause != null ? cause : error);
+    }
+
+    private static @Nullable FencingException translate(String what, Stage stage, int number, Throwable cause) {
+        String message = String.valueOf(cause.getMessage());
+        // 1180 and 3100 are failures within the commit
+        if (CLOSED.contains(number) || INTERRUPTED.contains(number) || number == 1180 || number == 3100) {
+            return stage == Stage.COMMIT
+                    ? failed(what, Kind.UNKNOWN, "no confirmation, so it may have been committed: " + message, cause)
+                    : failed(what, Kind.TRANSIENT, "interrupted before the commit: " + message, cause);
+        }
+        if (NOT_SERVING.contains(number)) {
+            return failed(what, Kind.TRANSIENT, "the server is read-only or closed the session: " + message, cause);
+        }
+        return switch (number) {
+            case 31102, UNGUARDED, 31108 -> failed(what, Kind.PERMANENT, message, cause);
+            case 31103 -> FenceErrors.autoCommit(what);
+            case 1568 -> FenceErrors.transactionOpen(what);
+            // lock timeouts, deadlock or cluster conflict, old snapshots, too many connections, full disk or lock table
+            case LOCK_TIMEOUT, 3572, 1213, 3101, 1020, 31104, 1040, 1203, 1021, 1206 ->
+                failed(what, Kind.TRANSIENT, message, cause);
+            // no such table, no such procedure or savepoint
+            case 1146, 1305 -> missing(what, message, cause);
+            default -> null;
+        };
+    }
+
+    private static @Nullable FencingException missing(String what, String message, Throwable cause) {
+        if (!message.contains("fencing_guard")) {
+            return null;
+        }
+        return message.contains("SAVEPOINT")
+                ? failed(
+                        what,
+                        Kind.PERMANENT,
+                        "the work ended the transaction itself, by DDL, a commit, a rollback or an ignored deadlock;"
+                                + " its later writes were rolled back",
+                        cause)
+                : failed(what, Kind.PERMANENT, "run createSchema() or its SQL script: " + message, cause);
+    }
+
+    private static FencingGuardException failed(String what, Kind kind, String message, Throwable cause) {
+        return new FencingGuardException(kind, what + ": " + message, cause);
+    }
+}

@@ -1,0 +1,84 @@
+package io.reactivelock.fencing.mysql.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The guard's tables and procedures. Only missing objects are created, because even {@code IF NOT EXISTS} waits for the
+ * users of an existing one. Immutable.
+ */
+public final class MySqlSchema {
+    /** Replies with one text for each object that the session can use. Only InnoDB tables count. */
+    public static final String EXISTING = "SELECT CONVERT(TABLE_NAME USING utf8mb4) FROM information_schema.TABLES"
+            + " WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME LIKE 'fencing%' AND ENGINE = 'InnoDB'"
+            + " UNION ALL SELECT CONVERT(ROUTINE_NAME USING utf8mb4) FROM information_schema.ROUTINES"
+            + " WHERE ROUTINE_SCHEMA = DATABASE() AND ROUTINE_NAME LIKE 'fencing%' AND ROUTINE_TYPE = 'PROCEDURE'";
+
+    /** Starts a statement that r2dbc-mariadb must not prepare on the server. */
+    static final String AS_TEXT = "/*text*/ ";
+
+    private static final String SCRIPT = "/io/reactivelock/fencing/mysql/fencing_guard.sql";
+    private static final Pattern OBJECT =
+            Pattern.compile("^CREATE \\w+ IF NOT EXISTS (\\w+).*?(?=^//$)", Pattern.MULTILINE | Pattern.DOTALL);
+    private static final Map<String, String> OBJECTS = read();
+    private static final MySqlSchema INSTANCE = new MySqlSchema();
+
+    private MySqlSchema() {}
+
+    /** Returns the schema. The first call of a JVM blocks while it reads the script from the class path. */
+    public static MySqlSchema load() {
+        return INSTANCE;
+    }
+
+    /**
+     * Returns the statements that create the objects missing from the reply of {@link #EXISTING}. Send them in
+     * auto-commit, ignore an error that {@link MySqlErrors#isAlreadyDone}, and {@link #verify} the result.
+     */
+    public List<String> create(Collection<String> existing) {
+        return missing(existing).stream().map(OBJECTS::get).toList();
+    }
+
+    /** Throws a permanent exception if an object is missing from the reply of {@link #EXISTING}. */
+    public void verify(String what, Collection<String> existing) {
+        List<String> missing = missing(existing);
+        if (!missing.isEmpty()) {
+            throw new FencingGuardException(
+                    Kind.PERMANENT,
+                    what + ": run createSchema() or its SQL script: " + missing.get(0)
+                            + " is missing, is not granted to this user, or does not use InnoDB",
+                    null);
+        }
+    }
+
+    private static List<String> missing(Collection<String> existing) {
+        return OBJECTS.keySet().stream()
+                .filter(name -> !existing.contains(name))
+                .toList();
+    }
+
+    private static Map<String, String> read() {
+        try (InputStream script = Objects.requireNonNull(MySqlSchema.class.getResourceAsStream(SCRIPT), SCRIPT)) {
+            Map<String, String> objects = new LinkedHashMap<>();
+            Matcher object = OBJECT.matcher(new String(script.readAllBytes(), UTF_8).replaceAll("(?m)^ *--.*\\R", ""));
+            while (object.find()) {
+                // MySQL before 8.0.29 has no IF NOT EXISTS for procedures
+                objects.put(object.group(1), AS_TEXT + object.group().replace("PROCEDURE IF NOT EXISTS", "PROCEDURE"));
+            }
+            return objects;
+        } catch (IOException e) {
+            throw new UncheckedIOException("could not read " + SCRIPT, e);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.reactivelock.fencing.mysql.internal;
+
+import io.reactivelock.fencing.FencingGuardOptions;
+import java.util.List;
+
+/**
+ * The statements of a transaction without a fence, which need no schema. Send them one at a time.
+ *
+ * <p>MySQL ends a transaction silently at DDL and after a deadlock. Auto-commit is therefore off, so that the following
+ * statements are not committed, and a savepoint proves at the end that the transaction is still the same. (E5)
+ */
+public final class MySqlTransaction {
+    /** Replies with one text for {@link MySqlBegin#parse}. */
+    public static final String ADDRESS =
+            "SELECT CONCAT_WS(' ', 1, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname)";
+
+    /** Fails if the transaction has ended. Send it before {@link #COMMIT}. */
+    public static final String STILL_OPEN = "RELEASE SAVEPOINT fencing_guard";
+
+    /** Overrides the session's {@code completion_type}. */
+    public static final String COMMIT = "COMMIT AND NO CHAIN NO RELEASE";
+
+    /** Also serves a transaction of {@link MySqlFence#begin}. */
+    public static final String ROLLBACK = "ROLLBACK AND NO CHAIN NO RELEASE";
+
+    /**
+     * Restores the session after {@link #COMMIT} or {@link #ROLLBACK} has succeeded. It would commit an open
+     * transaction. If it fails, close the connection.
+     */
+    public static final String RESET = "SET @@session.autocommit = 1,"
+            + " @@session.wait_timeout = CAST(COALESCE(@fencing_guard_idle, @@session.wait_timeout) AS UNSIGNED),"
+            + " @@session.innodb_lock_wait_timeout ="
+            + " CAST(COALESCE(@fencing_guard_wait, @@session.innodb_lock_wait_timeout) AS UNSIGNED),"
+            + " @fencing_guard_idle = NULL, @fencing_guard_wait = NULL, @fencing_guard_check = NULL";
+
+    private MySqlTransaction() {}
+
+    /**
+     * Returns the statements that begin a transaction at READ COMMITTED, with the lock timeout and the idle timeout of
+     * the options, unless the session has shorter ones. The first statement fails inside a foreign transaction.
+     */
+    public static List<String> begin(FencingGuardOptions options) {
+        return List.of(
+                "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
+                "SET @fencing_guard_idle = @@session.wait_timeout,"
+                        + " @fencing_guard_wait = @@session.innodb_lock_wait_timeout, @@session.autocommit = 0, "
+                        + atMost("wait_timeout", MySqlArguments.seconds(options.idleInTransactionTimeout())) + ", "
+                        + atMost("innodb_lock_wait_timeout", MySqlArguments.seconds(options.lockTimeout())),
+                "SAVEPOINT fencing_guard");
+    }
+
+    /** Limits the wait of DDL for a table, which is a day or a year by default. Close the connection afterwards. */
+    public static String limitTableWaits(FencingGuardOptions options) {
+        return "SET " + atMost("lock_wait_timeout", MySqlArguments.seconds(options.lockTimeout()));
+    }
+
+    private static String atMost(String variable, int seconds) {
+        return "@@session." + variable + " = LEAST(CAST(@@session." + variable + " AS SIGNED), " + seconds + ")";
+    }
+}
