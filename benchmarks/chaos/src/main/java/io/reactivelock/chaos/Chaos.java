@@ -1,7 +1,6 @@
 package io.reactivelock.chaos;
 
 import io.reactivelock.chaos.fault.ChaosTopology;
-import io.reactivelock.testservers.EtcdServer;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
@@ -50,11 +49,10 @@ final class Chaos implements Callable<Integer> {
             names = "--topology",
             paramLabel = "T",
             split = ",",
-            description =
-                    "where the locks are, tested one after the other: ${COMPLETION-CANDIDATES} (all; ETCD where there is one)")
+            description = "where the locks are, tested one after the other: ${COMPLETION-CANDIDATES}"
+                    + " (all whose server is installed)")
     private List<ChaosTopology> topologies = Stream.of(ChaosTopology.values())
-            .filter(topology -> topology != ChaosTopology.ETCD
-                    || EtcdServer.missingExecutable().isEmpty())
+            .filter(topology -> topology.missing().isEmpty())
             .toList();
 
     @Option(
@@ -118,6 +116,11 @@ final class Chaos implements Callable<Integer> {
                 topologies,
                 minRate,
                 minKinds);
+        for (ChaosTopology topology : topologies) {
+            topology.missing().ifPresent(reason -> {
+                throw new ChaosException(reason + ".");
+            });
+        }
         err.println("Seed " + plan.seed());
         ChaosReport report =
                 Objects.requireNonNull(new Campaign(plan, err::println).run().block());

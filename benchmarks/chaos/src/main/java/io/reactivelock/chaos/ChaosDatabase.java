@@ -6,10 +6,12 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryOptions;
+import io.r2dbc.spi.R2dbcNonTransientResourceException;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.Wrapped;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -22,9 +24,11 @@ final class ChaosDatabase {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
     private final ConnectionPool pool;
+    private final ChaosSql sql;
     private final Duration replyTimeout;
 
-    private ChaosDatabase(ConnectionPool pool, Duration replyTimeout) {
+    private ChaosDatabase(ConnectionPool pool, ChaosSql sql, Duration replyTimeout) {
+        this.sql = sql;
         this.pool = pool;
         this.replyTimeout = replyTimeout;
     }
@@ -41,7 +45,12 @@ final class ChaosDatabase {
                         .maxAcquireTime(replyTimeout)
                         .maxCreateConnectionTime(replyTimeout)
                         .build()),
+                ChaosSql.of(url),
                 replyTimeout);
+    }
+
+    ChaosSql sql() {
+        return sql;
     }
 
     ConnectionFactory connections() {
@@ -67,8 +76,8 @@ final class ChaosDatabase {
     }
 
     /**
-     * Works on a connection. A cancel ends the wait and not the work: one that met the pool's grant half-way would leave the
-     * connection with nobody. One whose reply does not come is closed below the pool, which then drops it.
+     * Works on a connection. A cancel ends the wait and not the work: one that met the pool's grant half-way would
+     * leave the connection with nobody. One whose reply does not come is closed below the pool, which then drops it.
      */
     private <T> Mono<T> use(Function<Connection, Mono<T>> work) {
         return Mono.fromFuture(
@@ -78,6 +87,8 @@ final class ChaosDatabase {
                                         .timeout(replyTimeout)
                                         .onErrorResume(TimeoutException.class, late -> closeBare(connection, late)),
                                 connection -> Mono.from(connection.close()).timeout(replyTimeout))
+                        // r2dbc-mysql passes on the failure of its socket as it is
+                        .onErrorMap(IOException.class, R2dbcNonTransientResourceException::new)
                         .toFuture(),
                 true);
     }

@@ -7,9 +7,10 @@ import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 /**
- * Two holders of one lock, the first of which writes too late: it has read, its lease ends, the second one reads, and only then both
- * write, the first one first. As if its thread was stopped at the worst point, in every round. Where the protection lets its write
- * through, an update is lost, unless a fault ends the round. Nobody else wants the lock, so no luck is needed.
+ * Two holders of one lock, the first of which writes too late: it has read, its lease ends, the second one reads, and
+ * only then both write, the first one first. As if its thread was stopped at the worst point, in every round. Where the
+ * protection lets its write through, an update is lost, unless a fault ends the round. Nobody else wants the lock, so
+ * no luck is needed.
  */
 final class Control {
     private static final Duration SHORT_LEASE_TIME = Duration.ofMillis(300);
@@ -74,7 +75,9 @@ final class Control {
             case UNGUARDED, CHECK_THEN_WRITE ->
                 run.clients()
                         .database()
-                        .update(Table.WRITE, Table.write(hold.resource(), hold.token(), seqRead, run.nextOp()))
+                        .update(
+                                Table.update(run.clients().database()),
+                                Table.write(hold.resource(), hold.token(), seqRead, run.nextOp()))
                         .then();
             case NO_ADVANCE ->
                 GuardedWrite.of(run, hold.resource(), hold.token(), seqRead)

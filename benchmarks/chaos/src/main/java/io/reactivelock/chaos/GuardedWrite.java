@@ -13,6 +13,7 @@ final class GuardedWrite {
     private final FencingToken token;
     private final long seqRead;
     private final long op;
+    private final String sql;
 
     private GuardedWrite(SpanRun run, String resource, FencingToken token, long seqRead, long op) {
         this.run = run;
@@ -20,6 +21,7 @@ final class GuardedWrite {
         this.token = token;
         this.seqRead = seqRead;
         this.op = op;
+        this.sql = Table.update(run.clients().database());
     }
 
     static GuardedWrite of(SpanRun run, String resource, FencingToken token, long seqRead) {
@@ -49,7 +51,7 @@ final class GuardedWrite {
     }
 
     private Mono<Long> inOneStatement() {
-        return run.clients().guard().update(resource, token, Table.WRITE, Table.write(resource, token, seqRead, op));
+        return run.clients().guard().update(resource, token, sql, Table.write(resource, token, seqRead, op));
     }
 
     /** Works for a holder that has not advanced, too. */
@@ -59,8 +61,7 @@ final class GuardedWrite {
                 .write(
                         resource,
                         token,
-                        connection -> ChaosDatabase.update(
-                                        connection, Table.WRITE, Table.write(resource, token, seqRead, op))
+                        connection -> ChaosDatabase.update(connection, sql, Table.write(resource, token, seqRead, op))
                                 .timeout(WORK_TIMEOUT));
     }
 }

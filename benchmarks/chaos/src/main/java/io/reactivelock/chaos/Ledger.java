@@ -1,7 +1,9 @@
 package io.reactivelock.chaos;
 
+import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Row;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import java.time.Duration;
 import java.util.List;
@@ -27,32 +29,28 @@ final class Ledger {
         return new Ledger(ChaosDatabase.open(url, CONNECTIONS, REPLY_TIMEOUT));
     }
 
-    /** The servers' own log would be full of refused writes. */
-    Mono<Void> create() {
-        R2dbcFencingGuard guard = R2dbcFencingGuard.create(database.connections());
-        return execute(
-                        "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET log_min_messages = panic', current_database());"
-                                + " EXECUTE format('ALTER DATABASE %I SET log_min_error_statement = panic', current_database()); END $$")
-                .then(execute("CREATE TABLE chaos_state (resource text PRIMARY KEY, seq bigint NOT NULL DEFAULT 0,"
-                        + " seq_read bigint, token bigint, holder text, op bigint) WITH (fillfactor = 50)"))
-                .then(execute("CREATE TABLE chaos_history (resource text NOT NULL, seq bigint NOT NULL,"
-                        + " seq_read bigint NOT NULL, token bigint NOT NULL, holder text NOT NULL, op bigint NOT NULL,"
-                        + " at timestamptz NOT NULL DEFAULT clock_timestamp())"))
-                .then(execute("CREATE FUNCTION chaos_log() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
-                        + " INSERT INTO chaos_history VALUES"
-                        + " (NEW.resource, NEW.seq, NEW.seq_read, NEW.token, NEW.holder, NEW.op); RETURN NULL; END $$"))
-                .then(execute("CREATE TRIGGER chaos_log AFTER UPDATE ON chaos_state"
-                        + " FOR EACH ROW EXECUTE FUNCTION chaos_log()"))
-                .then(guard.createSchema())
-                .then(PostgresLockBackend.create(database.connections()).createSchema());
+    /** Creates all tables. The workers' user installs the locks and the guard, as an application does. */
+    Mono<Void> create(String workersUrl) {
+        return Flux.fromIterable(database.sql().schema())
+                .concatMap(this::execute)
+                .then(Mono.usingWhen(
+                        Mono.fromSupplier(() -> ChaosDatabase.open(workersUrl, CONNECTIONS, REPLY_TIMEOUT)),
+                        Ledger::install,
+                        ChaosDatabase::close));
     }
 
-    /** The names of all locks that are taken here, where PostgreSQL has the locks. */
+    private static Mono<Void> install(ChaosDatabase database) {
+        ConnectionFactory connections = database.connections();
+        Mono<Void> locks = database.sql().equals(ChaosSql.POSTGRES)
+                ? PostgresLockBackend.create(connections).createSchema()
+                : MySqlLockBackend.create(connections).createSchema();
+        return R2dbcFencingGuard.create(connections).createSchema().then(locks);
+    }
+
+    /** The names of all locks that are taken here, where this server has the locks. */
     Mono<List<String>> locksHeld() {
         return database.rows(
-                        "SELECT name FROM reactive_lock WHERE held_until > clock_timestamp()",
-                        statement -> statement,
-                        row -> value(row, "name", String.class))
+                        database.sql().locksHeld(), statement -> statement, row -> value(row, "name", String.class))
                 .collectList()
                 .retryWhen(RETRY);
     }
@@ -60,7 +58,8 @@ final class Ledger {
     /** Forgets earlier spans, and makes the resources that the workers share in this one. */
     Mono<Void> begin(int span) {
         return endStatements()
-                .then(execute("TRUNCATE chaos_state, chaos_history"))
+                .then(execute("TRUNCATE chaos_state"))
+                .then(execute("TRUNCATE chaos_history"))
                 .thenMany(Flux.range(0, Load.BUSY))
                 .concatMap(number -> Table.create(database, WriteProtection.GUARDED.resource(span, number)))
                 .then()
@@ -71,8 +70,8 @@ final class Ledger {
     Flux<LoggedWrite> writes() {
         return endStatements()
                 .thenMany(Flux.defer(() -> database.rows(
-                        "SELECT resource, seq, seq_read, token, holder, op,"
-                                + " (extract(epoch FROM clock_timestamp() - at) * 1e9)::bigint AS age FROM chaos_history ORDER BY resource, seq",
+                        "SELECT resource, seq, seq_read, token, holder, op, "
+                                + database.sql().ageInNanos() + " AS age FROM chaos_history ORDER BY resource, seq",
                         statement -> statement,
                         row -> new LoggedWrite(
                                 value(row, "resource", String.class),
@@ -89,8 +88,7 @@ final class Ledger {
 
     /** Ends what killed workers left running. */
     private Mono<Void> endStatements() {
-        return execute("DO $$ BEGIN PERFORM pg_terminate_backend(pid, 5000) FROM pg_stat_activity"
-                + " WHERE pid <> pg_backend_pid() AND backend_type = 'client backend' AND state <> 'idle'; END $$");
+        return execute(database.sql().endStatements());
     }
 
     private Mono<Void> execute(String sql) {

@@ -78,7 +78,7 @@ final class TopologyRun {
         this.progress = progress;
         Supplier<WorkerSetting> settings = () -> {
             int process = processes.incrementAndGet();
-            return new WorkerSetting(servers.redis(), servers.postgresUrl(), process, plan.seed() + process);
+            return new WorkerSetting(servers.redis(), servers.dataUrl(process), process, plan.seed() + process);
         };
         this.slots = IntStream.range(0, plan.processes())
                 .mapToObj(i -> new WorkerSlot(settings))
@@ -102,7 +102,7 @@ final class TopologyRun {
 
     /** Runs until the deadline: at least two spans, and a few more while a control has lost no update. */
     Mono<Void> play(long deadlineNanos) {
-        return ledger.create()
+        return ledger.create(servers.dataUrl(0))
                 .then(Flux.fromIterable(slots).flatMap(WorkerSlot::restart).then())
                 .then(Mono.defer(this::span)
                         .repeat(() -> goesOn(deadlineNanos - System.nanoTime()))
@@ -175,12 +175,12 @@ final class TopologyRun {
     }
 
     /**
-     * The keys of the locks that stay taken for longer than leases last. One look does not tell them: a server that has stood still
-     * carries out only now what was sent before the end, and what it grants so ends by itself. // A1
+     * The keys of the locks that stay taken for longer than leases last. One look does not tell them: a server that has
+     * stood still carries out only now what was sent before the end, and what it grants so ends by itself. // A1
      */
     private Mono<List<String>> staysHeld() {
         Mono<List<String>> held = switch (servers.redis().topology()) {
-            case POSTGRES -> ledger.locksHeld();
+            case POSTGRES, MARIADB, MYSQL -> ledger.locksHeld();
             case ETCD, ZOOKEEPER ->
                 log.read().map(record -> record.orElseThrow().taken());
             case STANDALONE, SENTINEL, CLUSTER -> Orphans.held(servers.redis());
@@ -188,7 +188,7 @@ final class TopologyRun {
         Mono<List<String>> look = Mono.delay(ALL_LEASES_OVER).then(held);
         int looks = switch (servers.redis().topology()) {
             case ETCD, ZOOKEEPER -> LOOKS_WITH_A_LEADER;
-            case POSTGRES, STANDALONE, SENTINEL, CLUSTER -> LOOKS;
+            case POSTGRES, MARIADB, MYSQL, STANDALONE, SENTINEL, CLUSTER -> LOOKS;
         };
         return look.expand(left -> left.isEmpty()
                         ? Mono.empty()

@@ -11,6 +11,7 @@ import io.reactivelock.chaos.fault.RedisAddress;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -41,9 +42,11 @@ final class WorkerClients {
     private volatile @Nullable History history;
 
     private WorkerClients(WorkerSetting setting) {
-        this.database = ChaosDatabase.open(setting.postgres(), CONNECTIONS, REPLY_TIMEOUT);
+        this.database = ChaosDatabase.open(setting.data(), CONNECTIONS, REPLY_TIMEOUT);
         LockBackend backend = switch (setting.redis().topology()) {
             case POSTGRES -> PostgresLockBackend.create(database.connections()).replyTimeout(LOCK_REPLY_TIMEOUT);
+            case MARIADB, MYSQL ->
+                MySqlLockBackend.create(database.connections()).replyTimeout(LOCK_REPLY_TIMEOUT);
             case ETCD ->
                 EtcdLockBackend.create(setting.redis().uri().split(",", -1)).replyTimeout(LOCK_REPLY_TIMEOUT);
             case ZOOKEEPER ->

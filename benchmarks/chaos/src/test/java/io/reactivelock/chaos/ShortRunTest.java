@@ -13,14 +13,16 @@ import org.junit.jupiter.api.Test;
 @DisplayName("A short run with real faults")
 @Tag("nightly")
 class ShortRunTest {
-    private static final ChaosPlan PLAN =
-            new ChaosPlan(Duration.ofSeconds(20), 1, 3, List.of(ChaosTopology.STANDALONE), 0, 3);
-
     @Test
     @DisplayName("B1, B5, D1, D3, E1, E2: no violation, and the controls take harm")
     void shortRun() {
+        assertCleanRun(ChaosTopology.STANDALONE);
+    }
+
+    static void assertCleanRun(ChaosTopology topology) {
+        ChaosPlan plan = new ChaosPlan(Duration.ofSeconds(20), 1, 3, List.of(topology), 0, 3);
         ChaosReport report = Objects.requireNonNull(
-                new Campaign(PLAN, System.out::println).run().block());
+                new Campaign(plan, System.out::println).run().block());
 
         System.out.println(report.text());
         assertThat(report.violations()).isEmpty();

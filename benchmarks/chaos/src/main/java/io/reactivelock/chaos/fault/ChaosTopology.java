@@ -1,5 +1,9 @@
 package io.reactivelock.chaos.fault;
 
+import io.reactivelock.testservers.EtcdServer;
+import io.reactivelock.testservers.MySqlFlavour;
+import java.util.Optional;
+
 /** Where the locks are, and how their servers are run. */
 public enum ChaosTopology {
     /** One Redis. */
@@ -13,5 +17,23 @@ public enum ChaosTopology {
     /** No Redis: three members of etcd have the locks. */
     ETCD,
     /** No Redis: three members of ZooKeeper have the locks. */
-    ZOOKEEPER
+    ZOOKEEPER,
+    /** One MariaDB has the locks, the data and the fences. */
+    MARIADB,
+    /** One MySQL has the locks, the data and the fences. */
+    MYSQL;
+
+    /** Returns the kind of server with the data, or empty if it is PostgreSQL. */
+    public Optional<MySqlFlavour> flavour() {
+        return switch (this) {
+            case MARIADB -> Optional.of(MySqlFlavour.MARIADB);
+            case MYSQL -> Optional.of(MySqlFlavour.MYSQL);
+            case STANDALONE, SENTINEL, CLUSTER, POSTGRES, ETCD, ZOOKEEPER -> Optional.empty();
+        };
+    }
+
+    /** Returns why this machine cannot run the topology, or empty if it can. */
+    public Optional<String> missing() {
+        return this == ETCD ? EtcdServer.missingExecutable() : flavour().flatMap(MySqlFlavour::missingExecutable);
+    }
 }

@@ -7,9 +7,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The faults that servers and workers can suffer. Each heals itself in a few seconds, most in less than one, and errors at once if
- * another fault has its target. The effect can outlast the fault: for one lease time after it was healed, a holder may still believe
- * in a lease that has ended; and after a step of the clock, keys may live up to five seconds longer than asked.
+ * The faults that servers and workers can suffer. Each heals itself in a few seconds, most in less than one, and errors
+ * at once if another fault has its target. The effect can outlast the fault: for one lease time after it was healed, a
+ * holder may still believe in a lease that has ended; and after a step of the clock, keys may live up to five seconds
+ * longer than asked.
  *
  * @param possible the faults, one of each kind
  * @param impossible the kinds that this machine cannot inject, and why
@@ -36,10 +37,9 @@ public record Faults(List<Fault> possible, Map<String, String> impossible) {
                 possible.addAll(servers.consensus().orElseThrow().faults());
                 impossible.putAll(servers.consensus().orElseThrow().impossible());
             }
-            case POSTGRES -> {} // its server has the data, too, and is harmed in each topology
+            case POSTGRES, MARIADB, MYSQL -> {} // the server with the data is harmed in each topology
         }
-        possible.addAll(PostgresFaults.of(servers.postgres(), servers.control()));
-        possible.addAll(TcpKinds.of("postgres", List.of(servers.postgresLink())));
+        possible.addAll(servers.data().faults());
         if (!targets.workers().isEmpty()) {
             possible.addAll(WorkerFaults.of(targets.workers()));
         }

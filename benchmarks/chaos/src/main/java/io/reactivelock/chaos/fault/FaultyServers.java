@@ -1,6 +1,5 @@
 package io.reactivelock.chaos.fault;
 
-import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -16,23 +15,19 @@ import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /**
- * Servers to harm: an embedded Redis and an embedded PostgreSQL, with a proxy in front of each. Both persist enough to survive the
- * death of their processes, not of the machine.
+ * Servers to harm: those with the locks, and an SQL server with the data, with a proxy in front of each. All persist
+ * enough to survive the death of their processes, not of the machine.
  *
  * <p>Safe for use by several threads. Starting and closing block, for a minute at most.
  */
 public final class FaultyServers implements AutoCloseable {
-    private static final Map<String, String> POSTGRES_SETTINGS = Map.of("checkpoint_timeout", "30s");
-
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private Optional<ClockShim> clock;
     private String whyNoClock = "";
     private final RedisNodes nodes;
     private final List<TcpLink> redisLinks = new ArrayList<>();
     private final Optional<ConsensusServers> consensus;
-    private final PostgresServer postgres;
-    private final PostgresControl control;
-    private final TcpLink postgresLink;
+    private final DataServer data;
 
     private FaultyServers(ChaosTopology topology) {
         try {
@@ -47,11 +42,9 @@ public final class FaultyServers implements AutoCloseable {
             consensus = switch (topology) {
                 case ETCD -> Optional.of(opened(new EtcdNodes()));
                 case ZOOKEEPER -> Optional.of(opened(new ZooKeeperNodes()));
-                case STANDALONE, SENTINEL, CLUSTER, POSTGRES -> Optional.empty();
+                case STANDALONE, SENTINEL, CLUSTER, POSTGRES, MARIADB, MYSQL -> Optional.empty();
             };
-            postgres = opened(PostgresServer.start(POSTGRES_SETTINGS));
-            control = new PostgresControl(postgres.r2dbcUrl());
-            postgresLink = link(postgres.port());
+            data = opened(DataServer.start(topology));
         } catch (RuntimeException e) {
             close();
             throw e;
@@ -117,18 +110,17 @@ public final class FaultyServers implements AutoCloseable {
                 proxies);
     }
 
-    /** Returns the {@code r2dbc:postgresql:} URL for workers: through the proxy. */
-    public String postgresUrl() {
-        return "r2dbc:postgresql://" + postgres.username() + "@"
-                + postgresLink.proxy().host() + ":" + postgresLink.proxy().port() + "/" + postgres.database();
+    /** Returns the R2DBC URL of the data for the worker with this number: through the proxy. */
+    public String dataUrl(int process) {
+        return data.url(process);
     }
 
     /**
-     * Returns the {@code r2dbc:postgresql:} URL for observers: past the proxy, and spared by the faults that choose sessions. The death
-     * of the server ends these sessions, too.
+     * Returns the R2DBC URL of the data for observers: past the proxy, and spared by the faults that choose sessions.
+     * The death of the server ends these sessions, too.
      */
     public String controlUrl() {
-        return postgres.r2dbcUrl() + "?applicationName=" + PostgresControl.SPARED;
+        return data.controlUrl();
     }
 
     /** Returns which servers these are, for people. */
@@ -136,14 +128,13 @@ public final class FaultyServers implements AutoCloseable {
         return Stream.concat(
                         nodes.deployment().servers().stream().map(RedisServer::description),
                         Stream.concat(
-                                consensus.map(ConsensusServers::description).stream(),
-                                Stream.of(postgres.description())))
+                                consensus.map(ConsensusServers::description).stream(), Stream.of(data.description())))
                 .collect(Collectors.joining("; "));
     }
 
     /**
-     * Asks which servers grant locks. Where the answer has changed, there was a failover, and what was not replicated is lost; a loaded
-     * machine can bring that about without a fault.
+     * Asks which servers grant locks. Where the answer has changed, there was a failover, and what was not replicated
+     * is lost; a loaded machine can bring that about without a fault.
      *
      * @return the ports of the masters
      */
@@ -177,16 +168,8 @@ public final class FaultyServers implements AutoCloseable {
         return redisLinks;
     }
 
-    PostgresServer postgres() {
-        return postgres;
-    }
-
-    PostgresControl control() {
-        return control;
-    }
-
-    TcpLink postgresLink() {
-        return postgresLink;
+    DataServer data() {
+        return data;
     }
 
     Optional<ClockShim> clock() {

@@ -26,7 +26,7 @@ record RedisNodes(Deployment deployment, RedisControl control, ExclusiveTarget e
             case STANDALONE -> new StandaloneRedis(environment);
             case SENTINEL -> new SentinelRedis(environment);
             case CLUSTER -> new ClusterRedis(environment, control);
-            case POSTGRES, ETCD, ZOOKEEPER -> new NoRedis(topology);
+            case POSTGRES, ETCD, ZOOKEEPER, MARIADB, MYSQL -> new NoRedis(topology);
         };
     }
 

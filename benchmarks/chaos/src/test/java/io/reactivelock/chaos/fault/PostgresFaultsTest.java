@@ -42,7 +42,7 @@ class PostgresFaultsTest {
     void isHealed() {
         Mono.from(connection.close()).onErrorComplete().block(TestServers.PATIENCE);
         assertThat(TestServers.get(
-                        test.servers.control().query(Integer.class, "SELECT 1").next()))
+                        test.control().query(Integer.class, "SELECT 1").next()))
                 .isEqualTo(1);
     }
 
@@ -57,13 +57,11 @@ class PostgresFaultsTest {
         test.inject(kind, LONGEST);
 
         assertThat(failure("SELECT 1")).isNotNull();
-        assertThat(TestServers.get(test.servers
-                        .control()
+        assertThat(TestServers.get(test.control()
                         .query(Long.class, "SELECT count(*) FROM kept")
                         .next()))
                 .isPositive();
-        assertThat(TestServers.get(test.servers
-                        .control()
+        assertThat(TestServers.get(test.control()
                         .query(Long.class, "SELECT count(*) FROM emptied")
                         .next()))
                 .isZero();

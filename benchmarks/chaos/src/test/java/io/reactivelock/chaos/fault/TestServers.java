@@ -69,8 +69,12 @@ final class TestServers implements AutoCloseable {
                 .build();
     }
 
+    PostgresControl control() {
+        return new PostgresControl(servers.controlUrl());
+    }
+
     Connection connectPostgres() {
-        return get(Mono.from(ConnectionFactories.get(servers.postgresUrl()).create()));
+        return get(Mono.from(ConnectionFactories.get(servers.dataUrl(0)).create()));
     }
 
     static <T> T get(Mono<? extends T> value) {
