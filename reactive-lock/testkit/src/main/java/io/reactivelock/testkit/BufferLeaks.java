@@ -23,6 +23,10 @@ final class BufferLeaks {
     private static final Pattern REQUEST_OF_R2DBC =
             Pattern.compile("io\\.r2dbc\\.postgresql\\.(message\\.frontend\\.|codec\\.\\w+\\.lambda\\$\\w*[eE]ncode)");
 
+    /** Matches request buffers of r2dbc-mariadb, which leaks them in the same way when their connection has ended. */
+    private static final Pattern REQUEST_OF_MARIADB =
+            Pattern.compile("org\\.mariadb\\.r2dbc\\.client\\.MariadbPacketEncoder\\.");
+
     /** Matches the stack frames that are the same for every test. */
     private static final Pattern RUNNER =
             Pattern.compile("\\s+(java\\.base/|org\\.junit\\.|org\\.apache\\.maven\\.).*");
@@ -75,7 +79,8 @@ final class BufferLeaks {
 
         @Override
         protected void reportTracedLeak(String type, String records) {
-            if (!REQUEST_OF_R2DBC.matcher(records).find()) {
+            if (!REQUEST_OF_R2DBC.matcher(records).find()
+                    && !REQUEST_OF_MARIADB.matcher(records).find()) {
                 FOUND.add(type + " was not released:" + withoutRunner(records));
             }
         }

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * A JUnit extension that fails a test class if it leaks a Netty buffer or a thread. It checks the threads of lock
  * clients, Lettuce and Vert.x, which have two minutes to end after the last test. Each leak is reported once. Requests
- * that r2dbc-postgresql could not send because their connection ended are ignored: the driver leaks some, and no other
- * code can release them.
+ * that r2dbc-postgresql or r2dbc-mariadb could not send because their connection ended are ignored: the drivers leak
+ * some, and no other code can release them.
  *
  * <p>Register it for the whole test run, because the leak detector must be installed before Netty's first buffer. Put
  * this class's name in {@code META-INF/services/org.junit.jupiter.api.extension.Extension} and set
