@@ -7,6 +7,8 @@ import io.r2dbc.spi.Statement;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BorrowedConnection;
 import io.reactivelock.sql.internal.SqlValues;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -30,18 +32,43 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     private static final List<String> TO_AUTO_COMMIT = List.of(
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "ROLLBACK AND NO CHAIN NO RELEASE", "SET autocommit = 1");
 
+    /**
+     * Without this prefix, r2dbc-mariadb prepares each CALL on the server. That pins the session in a proxy, and leaks
+     * a buffer if the connection closes before the first reply.
+     */
+    private static final String UNPREPARED = "/*text*/";
+
     /** Returns a call that emits the rows of a query or a procedure. */
     static <T> MySqlCall<T> rows(String what, String sql, List<?> parameters, Function<? super Readable, T> reader) {
-        return new MySqlCall<>(
-                what,
-                sql.startsWith("CALL "),
-                connection -> read(SqlValues.bound(connection, sql, parameters), reader));
+        boolean procedure = sql.startsWith("CALL ");
+        String text = procedure ? UNPREPARED + sql : sql;
+        return new MySqlCall<>(what, procedure, connection -> read(bound(connection, text, parameters), reader));
     }
 
     /** Returns a call that emits one number: the rows that a plain statement has matched. */
     static MySqlCall<Long> count(String what, String sql, List<?> parameters) {
         return new MySqlCall<>(
                 what, false, connection -> count(connection, sql, parameters).map(List::of));
+    }
+
+    /**
+     * Binds the parameters, and bytes in hexadecimal. r2dbc-mariadb would put raw bytes into the statement's text, and
+     * MySQL then fails every query of its process list while that statement runs.
+     *
+     * @param sql a statement in which each question mark is a placeholder
+     */
+    static Statement bound(Connection connection, String sql, List<?> parameters) {
+        StringBuilder text = new StringBuilder();
+        List<Object> values = new ArrayList<>(parameters.size());
+        int copied = 0;
+        for (Object parameter : parameters) {
+            int placeholder = sql.indexOf('?', copied);
+            text.append(sql, copied, placeholder).append(parameter instanceof byte[] ? "UNHEX(?)" : "?");
+            values.add(parameter instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : parameter);
+            copied = placeholder + 1;
+        }
+        return SqlValues.bound(
+                connection, text.append(sql, copied, sql.length()).toString(), values);
     }
 
     static <T> Mono<List<T>> read(Statement statement, Function<? super Readable, T> reader) {
@@ -51,7 +78,7 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     }
 
     private static Mono<Long> count(Connection connection, String sql, List<?> parameters) {
-        return Flux.defer(() -> SqlValues.bound(connection, sql, parameters).execute())
+        return Flux.defer(() -> bound(connection, sql, parameters).execute())
                 .concatMap(Result::getRowsUpdated)
                 .reduce(0L, Long::sum);
     }

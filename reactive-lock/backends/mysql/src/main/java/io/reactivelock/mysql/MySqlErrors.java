@@ -57,10 +57,9 @@ final class MySqlErrors {
                 null);
     }
 
-    /** Classifies a failure to connect. No statement was sent. A driver can wrap the server's refusal. */
+    /** Classifies a failure to connect. No statement was sent. */
     private static LockBackendException ofConnecting(String what, Throwable error) {
-        Throwable cause = error.getCause();
-        if (MySqlFailure.isRefusedLogin(error) || (cause != null && MySqlFailure.isRefusedLogin(cause))) {
+        if (MySqlFailure.isRefusedLogin(error)) {
             return failed(
                     what, Kind.PERMANENT, "cannot connect to MySQL; check the user, password and database", error);
         }

@@ -51,10 +51,19 @@ public enum MySqlFailure {
         return this != PERMANENT && this != TRANSIENT;
     }
 
-    /** Returns whether a failure to connect lasts until the user, its password or the database is repaired. */
+    /**
+     * Returns whether a failure to connect lasts until the user, its password or the database is repaired.
+     * r2dbc-mariadb wraps the server's refusal, and drops its number during MySQL's default authentication.
+     */
     public static boolean isRefusedLogin(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return isRefusal(failure) || (cause != null && isRefusal(cause));
+    }
+
+    private static boolean isRefusal(Throwable failure) {
         return switch (number(failure)) {
             case 1044, 1045, 1049, 1130, 1251, 1698, 1820, 1862, 3118, 3159, 4151 -> true;
+            case 0 -> String.valueOf(failure.getMessage()).startsWith("Access denied for user");
             default -> false;
         };
     }
