@@ -19,6 +19,11 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -503,6 +508,7 @@
             <consumers.target>${project.build.directory}</consumers.target>
             <consumers.version>${project.version}</consumers.version>
             <aws-sdk.version>${aws-sdk.version}</aws-sdk.version>
+            <r2dbc-mariadb.version>${r2dbc-mariadb.version}</r2dbc-mariadb.version>
             <r2dbc-mssql.version>${r2dbc-mssql.version}</r2dbc-mssql.version>
           </systemPropertyVariables>
         </configuration>

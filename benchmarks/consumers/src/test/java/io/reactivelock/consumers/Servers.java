@@ -3,6 +3,8 @@ package io.reactivelock.consumers;
 import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.HazelcastCluster;
 import io.reactivelock.testservers.MongoServer;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
@@ -13,10 +15,16 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Assumptions;
 
-/** The addresses that programs ask for, each by an environment variable. A server starts when the first program needs it. */
+/**
+ * The addresses that programs ask for, each by an environment variable. A server starts when the first program needs
+ * it.
+ */
 enum Servers {
     REDIS(Optional::empty, () -> RedisServer.shared().uri()),
     POSTGRESQL(Optional::empty, () -> PostgresServer.shared().r2dbcUrl()),
+    MYSQL(
+            MySqlFlavour.byDefault()::missing,
+            () -> MySqlServer.shared().newDatabase().r2dbcMariadbUrl()),
     ETCD(EtcdServer::missing, () -> EtcdServer.shared().uri()),
     ZOOKEEPER(Optional::empty, () -> ZooKeeperEnsemble.shared().connectString()),
     MONGODB(Optional::empty, () -> MongoServer.shared().connectionString()),

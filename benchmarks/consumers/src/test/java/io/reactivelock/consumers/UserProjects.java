@@ -15,8 +15,8 @@ import org.apache.maven.shared.invoker.InvocationRequest;
 import org.apache.maven.shared.invoker.MavenInvocationException;
 
 /**
- * Builds projects as their users do: Maven reads their poms, finds our artifacts in a local repository that this build has filled, and
- * takes every other library in the version that the poms lead to.
+ * Builds projects as their users do: Maven reads their poms, finds our artifacts in a local repository that this build
+ * has filled, and takes every other library in the version that the poms lead to.
  */
 final class UserProjects {
     private static final Path TARGET = Path.of(System.getProperty("consumers.target"));
@@ -117,7 +117,7 @@ final class UserProjects {
         properties.setProperty("outputFile", TREE);
         properties.setProperty("mdep.outputFile", CLASS_PATH);
         // which dependencies.xml names
-        for (String version : List.of("aws-sdk.version", "r2dbc-mssql.version")) {
+        for (String version : List.of("aws-sdk.version", "r2dbc-mariadb.version", "r2dbc-mssql.version")) {
             properties.setProperty(version, System.getProperty(version));
         }
         run(aggregator, properties, List.of("--quiet", DEPENDENCIES + "tree", DEPENDENCIES + "build-classpath"));
@@ -134,7 +134,8 @@ final class UserProjects {
     }
 
     /**
-     * Runs Maven in the folder of a pom, with the arguments of a command line. Fails with its output if the build fails.
+     * Runs Maven in the folder of a pom, with the arguments of a command line. Fails with its output if the build
+     * fails.
      *
      * @return what it prints, with {@code \n} between the lines
      */

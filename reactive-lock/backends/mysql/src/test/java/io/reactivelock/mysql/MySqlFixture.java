@@ -1,10 +1,17 @@
 package io.reactivelock.mysql;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Renewal;
@@ -18,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -39,6 +47,7 @@ final class MySqlFixture implements AutoCloseable {
     final ConnectionPool pool;
     final MySqlLockBackend backend;
     private final Function<MySqlDatabase, String> driver;
+    private final String[] settings;
     private final List<MySqlLockBackend> backends = new CopyOnWriteArrayList<>();
     private final List<ConnectionPool> pools = new CopyOnWriteArrayList<>();
 
@@ -46,8 +55,12 @@ final class MySqlFixture implements AutoCloseable {
         this(server, DRIVER);
     }
 
-    /** @param driver returns the URL of a database */
-    MySqlFixture(MySqlServer server, Function<MySqlDatabase, String> driver) {
+    /**
+     * @param driver returns the URL of a database
+     * @param settings the statements with which each session of a backend begins
+     */
+    MySqlFixture(MySqlServer server, Function<MySqlDatabase, String> driver, String... settings) {
+        this.settings = settings;
         this.server = server;
         this.driver = driver;
         database = server.newDatabase();
@@ -74,7 +87,41 @@ final class MySqlFixture implements AutoCloseable {
     }
 
     ConnectionFactory factory(MySqlDatabase other) {
-        return ConnectionFactories.get(driver.apply(other) + "&connectTimeout=" + PATIENCE);
+        ConnectionFactory plain = ConnectionFactories.get(driver.apply(other) + "&connectTimeout=" + PATIENCE);
+        return factory(
+                plain,
+                Mono.<Connection>defer(() -> Mono.from(plain.create())).delayUntil(session -> run(session, settings)));
+    }
+
+    /** Returns a factory that looks like the driver's, with other connections. */
+    static ConnectionFactory factory(ConnectionFactory like, Mono<Connection> connections) {
+        return new ConnectionFactory() {
+            @Override
+            public Mono<Connection> create() {
+                return connections;
+            }
+
+            @Override
+            public ConnectionFactoryMetadata getMetadata() {
+                return like.getMetadata();
+            }
+        };
+    }
+
+    /** Runs statements on a connection, and emits the first column of their rows as text. */
+    static Mono<List<String>> run(Connection connection, String... statements) {
+        return Flux.just(statements)
+                .concatMap(sql -> connection.createStatement(sql).execute())
+                .concatMap(result -> result.map(row -> String.valueOf(row.get(0))))
+                .collectList();
+    }
+
+    /** Expects a backend's failure. */
+    static void fails(Publisher<?> call, Kind kind, String message) {
+        assertThatThrownBy(() -> Flux.from(call).blockLast(PATIENCE))
+                .hasMessageContaining(message)
+                .isInstanceOfSatisfying(
+                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(kind));
     }
 
     ConnectionPool pool(ConnectionFactory factory, int size) {

@@ -1,0 +1,18 @@
+import io.r2dbc.spi.ConnectionFactories;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.mysql.MySqlLockBackend;
+import reactor.core.publisher.Mono;
+
+class Main {
+    public static void main(String[] arguments) throws Exception {
+        MySqlLockBackend backend = MySqlLockBackend.create(ConnectionFactories.get(System.getenv("MYSQL")));
+        backend.createSchema().block();
+        LockClient locks = LockClient.create(backend);
+        String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
+                .block();
+        System.out.println(done);
+        locks.close().block();
+        System.exit(0);
+    }
+}

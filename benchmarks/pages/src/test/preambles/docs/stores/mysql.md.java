@@ -1,0 +1,8 @@
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.*;
+import io.reactivelock.mysql.MySqlLockBackend;
+import java.time.Duration;
+
+abstract class Preamble {
+    ConnectionFactory pool;
+}

@@ -1,0 +1,147 @@
+package io.reactivelock.mysql;
+
+import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.mysql.MySqlFixture.CHECK;
+import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
+import static io.reactivelock.mysql.MySqlFixture.await;
+import static io.reactivelock.mysql.MySqlFixture.command;
+import static io.reactivelock.mysql.MySqlFixture.fails;
+import static io.reactivelock.mysql.MySqlFixture.get;
+import static io.reactivelock.mysql.MySqlFixture.holder;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.PoolMetrics;
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.testservers.MySqlExtension;
+import io.reactivelock.testservers.NetworkFaultContract;
+import io.reactivelock.testservers.TcpFaults.Cut;
+import io.reactivelock.testservers.TcpProxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.test.StepVerifier;
+
+/** Network faults, seen by a backend behind a proxy. The fixture's own connections are direct. */
+@Tag("nightly")
+class MySqlFaultTest implements NetworkFaultContract {
+    @RegisterExtension
+    static final MySqlExtension MYSQL = new MySqlExtension();
+
+    private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
+    private final TcpProxy proxy =
+            TcpProxy.to(MYSQL.server().host(), MYSQL.server().port());
+    private final ConnectionPool pool = fixture.pool(fixture.factory(fixture.database.through(proxy)), 4);
+    private final MySqlLockBackend backend = fixture.own(MySqlLockBackend.create(pool));
+
+    @BeforeEach
+    void connect() {
+        backend.connect().block(PATIENCE);
+    }
+
+    @AfterEach
+    void close() {
+        try (proxy;
+                fixture) {
+            proxy.heal();
+            backend.close().block(PATIENCE);
+            await(
+                    "each connection is back",
+                    () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
+        }
+    }
+
+    @Override
+    public TcpProxy proxy() {
+        return proxy;
+    }
+
+    @Override
+    public LockBackend backend() {
+        return backend;
+    }
+
+    @Override
+    public LockBackend direct() {
+        return fixture.backend;
+    }
+
+    @Override
+    public int bytesBetweenCuts() {
+        return 11;
+    }
+
+    @Test
+    @DisplayName("A1, G7: a lost reply is an unknown outcome, and the pool gets its place back")
+    void losesAReply() {
+        MySqlLockBackend impatient = backend.replyTimeout(Duration.ofSeconds(1));
+        proxy.swallowReplies();
+
+        fails(impatient.tryAcquire(command("a", holder())), Kind.UNKNOWN, "no reply from MySQL within 1000 ms");
+
+        await(
+                "the lock was granted",
+                () -> !fixture.query("SELECT token FROM reactive_lock").isEmpty());
+        await("the connection has left", () -> pool.getMetrics().orElseThrow().allocatedSize() == 0);
+    }
+
+    @Test
+    @DisplayName("A3, G7: attempts that are cancelled at any moment break no connection, and leave no lock")
+    void cancelledAnywhere() {
+        List<Holder> holders =
+                Stream.generate(MySqlFixture::holder).limit(2_000).toList();
+        Flux.fromIterable(holders)
+                .flatMap(
+                        holder -> backend.enqueue(command(name(holder), holder), CHECK)
+                                .takeUntilOther(cancelOf(holder)),
+                        32)
+                .blockLast(PATIENCE);
+        // the client also awaits an attempt before it compensates
+        await("no call is in flight", () -> {
+            PoolMetrics metrics = pool.getMetrics().orElseThrow();
+            return metrics.pendingAcquireSize() == 0 && metrics.idleSize() == metrics.allocatedSize();
+        });
+        Flux.fromIterable(holders)
+                .flatMap(holder -> backend.leave(name(holder), holder), 32)
+                .blockLast(PATIENCE);
+
+        assertThat(fixture.query("SELECT COUNT(*) FROM reactive_lock WHERE held_until > " + MySqlValues.NOW))
+                .isEqualTo("0");
+        assertThat(fixture.query("SELECT COUNT(*) FROM reactive_lock_waiter")).isEqualTo("0");
+        assertThat(fixture.query("SELECT COUNT(*) > 10 FROM reactive_lock")).isEqualTo("1");
+    }
+
+    /** Cancels within 4 ms. One attempt in eight is answered, so that a slow machine sends some too. */
+    private static Mono<Long> cancelOf(Holder holder) {
+        return (holder.high() >> 6 & 7) == 0 ? Mono.never() : Mono.delay(Duration.ofNanos(holder.low() & 0x3fffff));
+    }
+
+    private static String name(Holder holder) {
+        return "n" + (holder.high() & 63);
+    }
+
+    @Test
+    @DisplayName("F6: signals end with an error when their connection ends, and begin again with a recheck")
+    void signalsCut() {
+        for (Cut cut : Cut.values()) {
+            StepVerifier.create(backend.signals())
+                    .expectNext(new WaitSignal.Recheck())
+                    .then(() -> proxy.cut(cut))
+                    .expectError(LockBackendException.class)
+                    .verify(PATIENCE);
+        }
+        assertThat(get(untilAnswered(backend.signals().next()))).isEqualTo(new WaitSignal.Recheck());
+    }
+}

@@ -1,0 +1,140 @@
+package io.reactivelock.mysql;
+
+import static io.reactivelock.mysql.MySqlFixture.CHECK;
+import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
+import static io.reactivelock.mysql.MySqlFixture.command;
+import static io.reactivelock.mysql.MySqlFixture.fails;
+import static io.reactivelock.mysql.MySqlFixture.get;
+import static io.reactivelock.mysql.MySqlFixture.holder;
+import static io.reactivelock.mysql.MySqlFixture.literal;
+import static io.reactivelock.mysql.MySqlFixture.renewal;
+import static io.reactivelock.mysql.MySqlFixture.token;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.spi.AttemptResult.Busy;
+import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.AttemptResult.Queued;
+import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlExtension;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import reactor.core.publisher.Flux;
+
+/** The schema, the stored names, and the cleanup. */
+class MySqlStorageTest {
+    @RegisterExtension
+    static final MySqlExtension MYSQL = new MySqlExtension();
+
+    private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    @DisplayName("H17: names that a collation would equate, or that look like SQL, are different locks")
+    void comparesBytes() {
+        List<String> names =
+                List.of("order", "ORDER", "order ", "ördér", "o'; --", "o\\", "?", "😀", "😁", "é".repeat(256));
+
+        for (String name : names) {
+            Holder holder = holder();
+            assertThat(fixture.tryAcquire(name, holder)).isInstanceOf(Granted.class);
+            assertThat(fixture.tryAcquire(name, holder())).isInstanceOf(Busy.class);
+            assertThat(fixture.backend.renew(List.of(renewal(name, holder))).blockLast(PATIENCE))
+                    .isInstanceOf(RenewalResult.Renewed.class);
+        }
+        assertThat(fixture.database.execute("SELECT CONVERT(name USING utf8mb4) FROM reactive_lock"))
+                .containsExactlyInAnyOrderElementsOf(names);
+    }
+
+    @Test
+    @DisplayName("a free lock needs no procedure, neither with a new name nor with a known one")
+    void usesPlainStatements() {
+        MySqlLockBackend plain = fixture.backendOn(MYSQL.server().newUser(fixture.database, "SELECT, INSERT, UPDATE"));
+        List<Long> tokens = new ArrayList<>();
+
+        for (int i = 0; i < 3; i++) {
+            Holder holder = holder();
+            tokens.add(token(get(plain.tryAcquire(command("a", holder)))));
+            assertThat(fixture.query("SELECT token FROM reactive_lock")).isEqualTo(String.valueOf(tokens.get(i)));
+            assertThat(get(plain.release("a", holder))).isTrue();
+        }
+
+        assertThat(tokens).isSorted().doesNotHaveDuplicates();
+        fails(plain.leave("a", holder()), Kind.PERMANENT, "lacks a privilege");
+    }
+
+    @Test
+    @DisplayName("instances create the schema together, and a start with a full schema needs no right to create")
+    void createsTheSchemaTogether() {
+        MySqlDatabase empty = MYSQL.server().newDatabase();
+        MySqlLockBackend creator = fixture.backendOn(
+                MYSQL.server().newUser(empty, "SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE, CREATE ROUTINE"));
+        MySqlLockBackend user =
+                fixture.backendOn(MYSQL.server().newUser(empty, "SELECT, INSERT, UPDATE, DELETE, EXECUTE"));
+        fails(user.tryAcquire(command("a", holder())), Kind.PERMANENT, "run createSchema()");
+        fails(user.signals(), Kind.PERMANENT, "run createSchema()");
+        fails(user.createSchema(), Kind.PERMANENT, "lacks a privilege");
+
+        Flux.range(0, 4).flatMap(i -> creator.createSchema()).blockLast(PATIENCE);
+        assertThat(get(user.tryAcquire(command("a", holder())))).isInstanceOf(Granted.class);
+        user.createSchema().block(PATIENCE);
+
+        assertThat(get(user.enqueue(command("a", holder()), CHECK))).isInstanceOf(Queued.class);
+    }
+
+    @Test
+    @DisplayName("createSchema adds a missing procedure while a transaction uses the table")
+    void completesTheSchema() throws SQLException {
+        fixture.tryAcquire("a", holder());
+        fixture.execute("DROP PROCEDURE reactive_lock_clean_1");
+        try (var session = fixture.database.connect();
+                var statement = session.createStatement()) {
+            statement.execute("BEGIN");
+            statement.execute("SELECT * FROM reactive_lock FOR UPDATE");
+
+            fixture.backend.createSchema().block(PATIENCE);
+
+            assertThat(get(fixture.backend.clean(Duration.ofDays(1)))).isZero();
+        }
+    }
+
+    @Test
+    @DisplayName("D5: clean deletes unused rows and the rows of dead clients, and keeps a token that is ahead")
+    void cleans() {
+        fixture.tryAcquire("held", holder());
+        fixture.enqueue("held", holder());
+        Holder holder = holder();
+        fixture.tryAcquire("recent", holder);
+        fixture.release("recent", holder);
+        String id = literal(holder);
+        fixture.execute(
+                "INSERT INTO reactive_lock (name, token, held_until) VALUES ('old', 7, 1), ('ahead', 9e18, 1)",
+                "INSERT INTO reactive_lock_waiter VALUES ('old', " + id + ", 1, " + id + ", 1, 1, 0, 1)",
+                "INSERT INTO reactive_lock_signal (client, kind, holder, sent) VALUES (" + id + ", 'turn', " + id
+                        + ", 1), (" + id + ", 'loss', " + id + ", " + MySqlValues.NOW + ")");
+
+        assertThat(get(fixture.backend.clean(Duration.ofHours(1)))).isOne();
+
+        assertThat(fixture.database.execute("SELECT CAST(name AS CHAR) FROM reactive_lock ORDER BY name"))
+                .containsExactly("ahead", "held", "recent");
+        assertThat(fixture.database.execute("SELECT CAST(name AS CHAR) FROM reactive_lock_waiter"))
+                .containsExactly("held");
+        assertThat(fixture.database.execute("SELECT kind FROM reactive_lock_signal"))
+                .containsExactly("loss");
+        assertThat(token(fixture.tryAcquire("old", holder()))).isGreaterThan(7);
+        assertThatThrownBy(() -> fixture.backend.clean(Duration.ofSeconds(59))).hasMessageContaining("from PT1M");
+    }
+}
