@@ -7,6 +7,8 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
@@ -157,7 +159,10 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
      */
     public Mono<Long> clean(Duration unused) {
         Duration age = BackendTimes.requireUnused(unused);
-        return connections.onlyRow(LockCalls.clean(age, CLEANED_PER_CALL));
+        return connections
+                .onPool(MySqlNotes.clean(age, CLEANED_PER_CALL))
+                .then(connections.onPool(MySqlPermits.clean(age, CLEANED_PER_CALL)))
+                .then(connections.onlyRow(LockCalls.clean(age, CLEANED_PER_CALL)));
     }
 
     @Override
@@ -235,6 +240,21 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     @Override
     public Optional<LossSignals> lossSignals() {
         return Optional.of(doorbell);
+    }
+
+    @Override
+    public Optional<LockNotes> notes() {
+        return Optional.of(new MySqlNotes(connections));
+    }
+
+    @Override
+    public Optional<LockBackend> permits() {
+        return Optional.of(new MySqlPermits(this, connections, doorbell, times));
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(new MySqlDirectory(DirectorySql.LOCKS, connections));
     }
 
     @Override

@@ -19,7 +19,8 @@ import reactor.core.publisher.Mono;
  */
 final class MySqlSchema {
     /** The scripts, in their order. */
-    private static final List<String> SCRIPTS = List.of("reactive_lock.sql");
+    private static final List<String> SCRIPTS = List.of(
+            "reactive_lock.sql", "reactive_lock_permits.sql", "reactive_lock_notes.sql", "reactive_lock_revoke.sql");
 
     private static final Pattern CREATE = Pattern.compile(
             "^CREATE (?:TABLE|PROCEDURE) IF NOT EXISTS (\\w+).*?(?=^//)", Pattern.MULTILINE | Pattern.DOTALL);

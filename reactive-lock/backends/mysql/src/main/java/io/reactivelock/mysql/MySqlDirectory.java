@@ -1,0 +1,97 @@
+package io.reactivelock.mysql;
+
+import static io.reactivelock.mysql.MySqlValues.bytes;
+import static io.reactivelock.mysql.MySqlValues.number;
+import static io.reactivelock.sql.internal.BackendCall.NO_LOCK;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.reactivelock.LockBackendException;
+import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedLock;
+import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LockListing;
+import io.reactivelock.sql.internal.SqlValues;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The directory of locks or of permits, on pooled connections. (O1, O2, O3) */
+final class MySqlDirectory implements LockDirectory, LockListing {
+    /** No text in UTF-8 has this byte, so it sorts after every continuation of a prefix. */
+    private static final byte HIGHEST = (byte) 0xff;
+
+    private final DirectorySql sql;
+    private final MySqlConnections connections;
+
+    MySqlDirectory(DirectorySql sql, MySqlConnections connections) {
+        this.sql = sql;
+        this.connections = connections;
+    }
+
+    @Override
+    public Mono<ListedLock> inspect(String name) {
+        return entries(name, bytes(""), bytes(name), bytes(name))
+                .flatMap(entries -> entries.stream().anyMatch(DirectoryEntry::isEndless)
+                        ? Mono.error(MySqlErrors.endless(name))
+                        : Mono.justOrEmpty(
+                                DirectoryEntry.locks(entries).stream().findFirst()));
+    }
+
+    @Override
+    public Optional<LockListing> listing() {
+        return Optional.of(this);
+    }
+
+    /** Finds the end of the step first. A limit on the entries would not bound the scan over free locks. */
+    @Override
+    public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
+        byte[] after = bytes(Objects.requireNonNullElse(cursor, ""));
+        byte[] lowest = bytes(prefix);
+        byte[] highest = Arrays.copyOf(lowest, lowest.length + 1);
+        highest[lowest.length] = HIGHEST;
+        MySqlCall<byte[]> stepEnd = MySqlCall.rows(
+                NO_LOCK, sql.stepEnd(), List.of(after, lowest, highest), row -> SqlValues.value(row, 0, byte[].class));
+        return connections.onPool(stepEnd).flatMap(end -> {
+            String next = end.isEmpty() ? null : new String(end.get(0), UTF_8);
+            return entries(NO_LOCK, after, lowest, end.isEmpty() ? highest : end.get(0))
+                    .map(entries -> new ListedPage(DirectoryEntry.locks(entries), next));
+        });
+    }
+
+    private Mono<List<DirectoryEntry>> entries(String what, byte[] after, byte[] lowest, byte[] highest) {
+        List<byte[]> parameters = List.of(after, lowest, highest, after, lowest, highest);
+        return connections
+                .onPool(MySqlCall.rows(what, sql.entries(), parameters, DirectoryEntry::of))
+                .flatMap(rows -> rows.isEmpty()
+                        ? Mono.error(MySqlErrors.noRow(what))
+                        : Mono.just(rows.stream().flatMap(Optional::stream).toList()));
+    }
+
+    @Override
+    public Mono<Boolean> revoke(String name, ListedHold hold) {
+        List<Object> parameters = List.of(bytes(name), bytes(hold.standIn()), hold.token(), bytes(hold.holder()));
+        return connections
+                .onlyRow(MySqlCall.rows(name, sql.revoke(), parameters, row -> number(row, 0)))
+                .flatMap(result -> result < 0 ? Mono.error(standInBusy(name)) : Mono.just(result == 1));
+    }
+
+    private static LockBackendException standInBusy(String name) {
+        return new LockBackendException(
+                name,
+                LockBackendException.Kind.TRANSIENT,
+                "an earlier revocation of this holder has not ended yet",
+                null);
+    }
+
+    @Override
+    public Mono<Void> release(String name, ListedHold hold) {
+        List<Object> parameters = List.of(bytes(name), bytes(hold.standIn()), hold.token());
+        return connections
+                .onlyRow(MySqlCall.rows(name, sql.release(), parameters, row -> true))
+                .then();
+    }
+}

@@ -1,0 +1,132 @@
+package io.reactivelock.mysql;
+
+import static io.reactivelock.mysql.MySqlValues.bytes;
+import static io.reactivelock.mysql.MySqlValues.number;
+import static io.reactivelock.sql.internal.BackendCall.NO_LOCK;
+import static io.reactivelock.sql.internal.SqlValues.millis;
+
+import io.reactivelock.Holder;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.Consistency;
+import io.reactivelock.spi.LeaseTimes;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LossSignals;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.spi.WaitQueue;
+import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.sql.internal.BackendTimes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The backend for permits. It shares the connections and the doorbell of the lock backend. (I8, I9) */
+final class MySqlPermits implements LockBackend, WaitQueue {
+    private static final String ACQUIRE = "CALL reactive_lock_permit_acquire_1(?, ?, ?, ?, ?, ?, ?, ?, ?)";
+    private static final String RELEASE = "CALL reactive_lock_permit_release_1(?, ?, 0)";
+    private static final String CLEAN = "CALL reactive_lock_permit_clean_1(?, ?)";
+
+    private final LockBackend locks;
+    private final MySqlConnections connections;
+    private final Doorbell doorbell;
+    private final BackendTimes times;
+    private final BatchRenewal renewal;
+
+    MySqlPermits(LockBackend locks, MySqlConnections connections, Doorbell doorbell, BackendTimes times) {
+        this.locks = locks;
+        this.connections = connections;
+        this.doorbell = doorbell;
+        this.times = times;
+        this.renewal =
+                new BatchRenewal(connections, doorbell, "reactive_lock_permit", "ends", "held.token IS NOT NULL");
+    }
+
+    static MySqlCall<Boolean> clean(Duration age, int limit) {
+        return MySqlCall.rows(NO_LOCK, CLEAN, List.of(millis(age), limit), row -> true);
+    }
+
+    @Override
+    public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
+        return enqueue(command, Duration.ZERO);
+    }
+
+    /** Reads the doorbell's state on subscription, because a reconnect changes it. */
+    @Override
+    public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
+        return Mono.defer(() -> {
+            List<Object> parameters = List.of(
+                    bytes(command.name()),
+                    bytes(command.holder()),
+                    millis(command.leaseTime()),
+                    millis(doorbell.heardIn(checkInterval)),
+                    doorbell.client(),
+                    millis(times.claimTimeFor(command.leaseTime())),
+                    command.tokenAbove(),
+                    command.permits().count(),
+                    command.permits().limit());
+            return connections.onlyRow(MySqlCall.rows(
+                    command.name(), ACQUIRE, parameters, row -> LockCalls.attempt(row, command.leaseTime())));
+        });
+    }
+
+    @Override
+    public Flux<RenewalResult> renew(List<Renewal> renewals) {
+        return renewal.renew(renewals);
+    }
+
+    @Override
+    public Mono<Boolean> release(String name, Holder holder) {
+        List<Object> parameters = List.of(bytes(name), bytes(holder));
+        return connections.onlyRow(MySqlCall.rows(name, RELEASE, parameters, row -> number(row, 0) == 1));
+    }
+
+    @Override
+    public Mono<Void> leave(String name, Holder holder) {
+        return release(name, holder).then();
+    }
+
+    @Override
+    public Flux<WaitSignal> signals() {
+        return doorbell.signals();
+    }
+
+    @Override
+    public Optional<LossSignals> lossSignals() {
+        return Optional.of(doorbell);
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return Optional.of(new MySqlDirectory(DirectorySql.PERMITS, connections));
+    }
+
+    @Override
+    public Optional<WaitQueue> waitQueue() {
+        return Optional.of(this);
+    }
+
+    @Override
+    public Consistency consistency() {
+        return locks.consistency();
+    }
+
+    @Override
+    public LeaseTimes leaseTimes() {
+        return locks.leaseTimes();
+    }
+
+    @Override
+    public Mono<Void> ping() {
+        return locks.ping();
+    }
+
+    /** Does nothing, because the lock backend owns the connections. */
+    @Override
+    public Mono<Void> close() {
+        return Mono.empty();
+    }
+}

@@ -1,0 +1,142 @@
+package io.reactivelock.mysql;
+
+import static io.reactivelock.mysql.MySqlFixture.CHECK;
+import static io.reactivelock.mysql.MySqlFixture.LEASE;
+import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
+import static io.reactivelock.mysql.MySqlFixture.get;
+import static io.reactivelock.mysql.MySqlFixture.holder;
+import static io.reactivelock.mysql.MySqlFixture.token;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.Holder;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.Permits;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockNotes;
+import io.reactivelock.testservers.MySqlExtension;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The rows of notes and permits: their cleanup, and their state under concurrent calls. */
+@Tag("nightly")
+class MySqlNotesAndPermitsStorageTest {
+    @RegisterExtension
+    static final MySqlExtension MYSQL = new MySqlExtension();
+
+    private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
+    private final LockNotes notes = fixture.backend.notes().orElseThrow();
+    private final LockBackend permits = fixture.backend.permits().orElseThrow();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    @DisplayName("I1: a write deletes the expired notes among the next four names, and a cleanup deletes the rest")
+    void expiredNotes() {
+        List.of("a", "c", "d", "e", "f", "g").forEach(name -> get(notes.write(name, 1, "text", LEASE)));
+        fixture.execute("UPDATE reactive_lock_note SET kept_until = 1 WHERE name <> 'd'");
+
+        get(notes.write("b", 1, "text", LEASE));
+        assertThat(names("reactive_lock_note")).containsExactly("a", "b", "d", "g");
+
+        get(fixture.backend.clean(Duration.ofMinutes(1)));
+        assertThat(names("reactive_lock_note")).containsExactly("b", "d");
+    }
+
+    @Test
+    @DisplayName("D1, I9: a cleanup keeps a limit that is in use, or whose token is ahead of the clock")
+    void unusedLimits() {
+        Holder holder = holder();
+        List.of("dead", "free", "held").forEach(name -> enqueue(name, holder, 0));
+        enqueue("ahead", holder, Long.MAX_VALUE / 2);
+        List.of("ahead", "free").forEach(name -> get(permits.release(name, holder)));
+        fixture.execute(
+                "UPDATE reactive_lock_limit SET token = 1 WHERE name <> 'ahead'",
+                "UPDATE reactive_lock_permit SET ends = 1 WHERE name = 'dead'");
+
+        get(fixture.backend.clean(Duration.ofMinutes(1)));
+
+        assertThat(names("reactive_lock_limit")).containsExactly("ahead", "held");
+        assertThat(names("reactive_lock_permit")).containsExactly("held");
+    }
+
+    @Test
+    @DisplayName("I8: a waiter gets the permits of a holder that a cleanup has deleted")
+    void waiterWithoutHolder() {
+        Holder waiter = holder();
+        long earlier = token(enqueue("a", holder(), 0));
+        assertThat(enqueue("a", waiter, 0)).isInstanceOf(AttemptResult.Queued.class);
+        fixture.execute("DELETE FROM reactive_lock_permit WHERE token IS NOT NULL");
+
+        assertThat(token(enqueue("a", waiter, 0))).isGreaterThan(earlier);
+    }
+
+    @Test
+    @DisplayName("D1: the holder of the last token can release, and its waiter then gets an error")
+    void lastToken() {
+        Holder holder = holder();
+        Holder waiter = holder();
+        enqueue("a", holder, 0);
+        enqueue("a", waiter, 0);
+        fixture.execute("UPDATE reactive_lock_limit SET token = " + Long.MAX_VALUE);
+
+        assertThat(get(permits.release("a", holder))).isTrue();
+        assertThatThrownBy(() -> enqueue("a", waiter, 0)).hasMessageContaining("used up");
+    }
+
+    @Test
+    @DisplayName("I8: concurrent clients never hold more permits than the limit, and leave no row")
+    void limitUnderLoad() {
+        AtomicInteger held = new AtomicInteger();
+        AtomicInteger most = new AtomicInteger();
+        List<LockClient> clients = Stream.generate(() -> LockClient.create(fixture.otherBackend()))
+                .limit(4)
+                .toList();
+
+        long runs = get(Flux.range(0, 300)
+                .flatMap(
+                        i -> {
+                            int count = 1 + i % 3;
+                            LockRequest request =
+                                    LockRequest.of("a").permits(count, 5).waitTime(PATIENCE);
+                            return clients.get(i % clients.size())
+                                    .withLock(
+                                            request,
+                                            lease -> Mono.fromRunnable(() ->
+                                                            most.accumulateAndGet(held.addAndGet(count), Math::max))
+                                                    .then(Mono.delay(Duration.ofMillis(5)))
+                                                    .doOnNext(done -> held.addAndGet(-count)));
+                        },
+                        16)
+                .count());
+        Flux.fromIterable(clients).flatMap(LockClient::close).blockLast(PATIENCE);
+
+        assertThat(runs).isEqualTo(300);
+        assertThat(most).hasValueBetween(3, 5);
+        assertThat(names("reactive_lock_permit")).isEmpty();
+    }
+
+    private AttemptResult enqueue(String name, Holder holder, long above) {
+        AcquireCommand command = new AcquireCommand(name, holder, LEASE, above, 1, new Permits(1, 1));
+        return get(permits.waitQueue().orElseThrow().enqueue(command, CHECK));
+    }
+
+    private List<String> names(String table) {
+        return fixture.database.execute("SELECT CAST(name AS CHAR) FROM " + table + " ORDER BY name");
+    }
+}

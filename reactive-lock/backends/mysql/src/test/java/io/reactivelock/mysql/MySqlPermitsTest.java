@@ -1,0 +1,78 @@
+package io.reactivelock.mysql;
+
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.testkit.DirectoryQueueContract;
+import io.reactivelock.testkit.LockCancellationContract;
+import io.reactivelock.testkit.LockListingContract;
+import io.reactivelock.testkit.LockQueueContract;
+import io.reactivelock.testkit.PermitLocks;
+import io.reactivelock.testkit.PermitsContract;
+import io.reactivelock.testservers.MySqlExtension;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** Permits pass the contracts of locks, as the only one of one, and their own. */
+class MySqlPermitsTest {
+    @RegisterExtension
+    static final MySqlExtension MYSQL = new MySqlExtension();
+
+    private static MySqlFixture fixture;
+    private static LockBackend permits;
+
+    @BeforeAll
+    static void open() {
+        fixture = new MySqlFixture(MYSQL.server());
+        permits = PermitLocks.of(fixture.own(fixture.backend.claimTime(Duration.ofSeconds(5))));
+    }
+
+    @AfterAll
+    static void close() {
+        fixture.close();
+    }
+
+    @Nested
+    @Execution(ExecutionMode.CONCURRENT)
+    class OfABackend implements PermitsContract, LockListingContract, DirectoryQueueContract {
+        @Override
+        public LockBackend backend() {
+            return permits;
+        }
+
+        @Override
+        public LockBackend another() {
+            return PermitLocks.of(fixture.otherBackend());
+        }
+
+        @Override
+        public int locksForSeveralSteps() {
+            return DirectorySql.ROWS_PER_STEP + 1;
+        }
+
+        /** Longer than two calls may take on a busy machine. */
+        @Override
+        public Duration leaseTime() {
+            return Duration.ofSeconds(2);
+        }
+    }
+
+    @Nested
+    @Tag("nightly")
+    @Execution(ExecutionMode.CONCURRENT)
+    class OfAClient implements LockCancellationContract, LockQueueContract {
+        @Override
+        public LockBackend backend() {
+            return PermitLocks.of(fixture.otherBackend());
+        }
+
+        @Override
+        public Duration leaseTime() {
+            return Duration.ofSeconds(4);
+        }
+    }
+}
