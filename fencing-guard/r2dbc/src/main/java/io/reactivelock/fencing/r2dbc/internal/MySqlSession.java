@@ -108,7 +108,7 @@ record MySqlSession(
             return signal;
         }
         return send(MySqlTransaction.ROLLBACK)
-                .then(send(MySqlTransaction.RESET))
+                .then(Mono.defer(this::resetUnlessCancelled))
                 .onErrorResume(e -> {
                     borrowed.markUnusable();
                     if (e != failure && !borrowed.isCancelled()) {
@@ -118,6 +118,15 @@ record MySqlSession(
                 })
                 .doOnSuccess(reset -> discardAfter(failure))
                 .then(signal);
+    }
+
+    /** Cancelled work may still be sending a statement from another thread. Auto-commit would commit it unguarded. */
+    private Mono<Void> resetUnlessCancelled() {
+        if (borrowed.isCancelled()) {
+            borrowed.markUnusable();
+            return Mono.empty();
+        }
+        return send(MySqlTransaction.RESET);
     }
 
     private Mono<Void> send(String sql) {
