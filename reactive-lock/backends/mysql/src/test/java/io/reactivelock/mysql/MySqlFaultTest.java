@@ -12,11 +12,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
+import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.NetworkFaultContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -30,6 +33,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
@@ -83,18 +88,27 @@ class MySqlFaultTest implements NetworkFaultContract {
         return 11;
     }
 
-    @Test
-    @DisplayName("A1, G7: a lost reply is an unknown outcome, and the pool gets its place back")
-    void losesAReply() {
-        MySqlLockBackend impatient = backend.replyTimeout(Duration.ofSeconds(1));
-        proxy.swallowReplies();
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @DisplayName("A1, G10: a lost reply is an unknown outcome, and each driver's pool gets its place back")
+    void losesAReply(boolean mariadbDriver) {
+        MySqlDatabase far = fixture.database.through(proxy);
+        ConnectionPool one =
+                fixture.pool(ConnectionFactories.get(mariadbDriver ? far.r2dbcMariadbUrl() : far.r2dbcMysqlUrl()), 1);
+        MySqlLockBackend patient = fixture.own(MySqlLockBackend.create(one));
+        patient.ping().block(PATIENCE);
+        proxy.connections().forEach(connection -> connection.swallowReplies());
 
-        fails(impatient.tryAcquire(command("a", holder())), Kind.UNKNOWN, "no reply from MySQL within 1000 ms");
+        fails(
+                patient.replyTimeout(Duration.ofSeconds(1)).tryAcquire(command("a", holder())),
+                Kind.UNKNOWN,
+                "no reply from MySQL within 1000 ms");
 
         await(
                 "the lock was granted",
                 () -> !fixture.query("SELECT token FROM reactive_lock").isEmpty());
-        await("the connection has left", () -> pool.getMetrics().orElseThrow().allocatedSize() == 0);
+        assertThat(get(untilAnswered(patient.tryAcquire(command("a", holder())))))
+                .isInstanceOf(Busy.class);
     }
 
     @Test

@@ -59,7 +59,7 @@ public final class PooledConnections {
      * stopped delivering buffered messages, so a close from within that delivery never returns.
      */
     static void close(Connection connection, ReplyTimeouts timeouts, Context context, Runnable then) {
-        Mono<Void> close = Mono.defer(() -> Mono.from(connection.close()));
+        Mono<Void> close = ForcedClose.close(connection);
         Closing closing = new Closing(timeouts, then);
         (bare(connection) == connection ? close.subscribeOn(Schedulers.parallel()) : close)
                 .subscribe(null, closing::failed, closing::completed, context);
