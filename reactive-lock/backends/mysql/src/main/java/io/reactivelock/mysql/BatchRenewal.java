@@ -32,6 +32,9 @@ final class BatchRenewal {
     /** Keeps a statement far below the smallest packet limit, even with the longest names. */
     static final int PER_STATEMENT = 500;
 
+    /** With {@code sql_safe_updates}, MariaDB rejects the scan of the batch itself. MySQL ignores this comment. */
+    private static final String UNCHECKED = "/*M! SET STATEMENT sql_safe_updates = 0 FOR */ ";
+
     private static final BinaryOperator<Renewal> LONGER =
             BinaryOperator.maxBy(Comparator.comparing(Renewal::leaseTime));
 
@@ -42,14 +45,15 @@ final class BatchRenewal {
     private final String assignments;
 
     /**
-     * @param table has the columns name, holder and client, and the alias {@code held}
+     * @param table has the columns name, holder and client, and a primary key within the first two; its alias is {@code
+     *     held}
      * @param end the column with the end of the lease
      * @param condition a further condition for a row that is a lease
      */
     BatchRenewal(MySqlConnections connections, Doorbell doorbell, String table, String end, String condition) {
         this.connections = connections;
         this.doorbell = doorbell;
-        this.table = table + " AS held ON held.name = due.name AND held.holder = due.holder";
+        this.table = table + " AS held FORCE INDEX (PRIMARY) ON held.name = due.name AND held.holder = due.holder";
         this.running = "held." + end + " > " + NOW + " AND held." + end + " <= " + ENDLESS + " AND " + condition;
         this.assignments = "held." + end + " = " + NOW + " + 1000 * due.lease, held.client = ?";
     }
@@ -104,8 +108,8 @@ final class BatchRenewal {
     private MySqlCall<Long> update(List<Renewal> batch) {
         List<Object> parameters = parameters(batch);
         parameters.add(doorbell.client());
-        String sql = "UPDATE " + due(batch) + " STRAIGHT_JOIN " + table + " SET " + assignments + " WHERE " + running
-                + " AND " + WRITABLE;
+        String sql = UNCHECKED + "UPDATE " + due(batch) + " STRAIGHT_JOIN " + table + " SET " + assignments + " WHERE "
+                + running + " AND " + WRITABLE;
         return MySqlCall.count(batch.get(0).name(), sql, parameters);
     }
 

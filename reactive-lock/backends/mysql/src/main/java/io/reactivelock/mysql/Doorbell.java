@@ -214,7 +214,7 @@ final class Doorbell implements LossSignals {
             signals.tryEmitError(error); // cancels each subscriber's wait for the opening too
         }
 
-        /** Rings first, because r2dbc-mysql closes a connection only after its statement has ended. */
+        /** Rings first, because a sleeping session does not notice that its client has left. */
         Mono<Void> close() {
             closing = true;
             Mono<?> ring = connected ? pooled.onPool(DoorbellCalls.ring(address)) : Mono.empty();

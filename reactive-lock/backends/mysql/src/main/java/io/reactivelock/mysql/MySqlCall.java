@@ -33,16 +33,15 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "ROLLBACK AND NO CHAIN NO RELEASE", "SET autocommit = 1");
 
     /**
-     * Without this prefix, r2dbc-mariadb prepares each CALL on the server. That pins the session in a proxy, and leaks
-     * a buffer if the connection closes before the first reply.
+     * Without this prefix, r2dbc-mariadb prepares each CALL on the server, and with {@code useServerPrepStmts} every
+     * statement. That pins the session in a proxy, and fails for some statements without parameters.
      */
     private static final String UNPREPARED = "/*text*/";
 
     /** Returns a call that emits the rows of a query or a procedure. */
     static <T> MySqlCall<T> rows(String what, String sql, List<?> parameters, Function<? super Readable, T> reader) {
-        boolean procedure = sql.startsWith("CALL ");
-        String text = procedure ? UNPREPARED + sql : sql;
-        return new MySqlCall<>(what, procedure, connection -> read(bound(connection, text, parameters), reader));
+        return new MySqlCall<>(
+                what, sql.startsWith("CALL "), connection -> read(bound(connection, sql, parameters), reader));
     }
 
     /** Returns a call that emits one number: the rows that a plain statement has matched. */
@@ -58,7 +57,7 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
      * @param sql a statement in which each question mark is a placeholder
      */
     static Statement bound(Connection connection, String sql, List<?> parameters) {
-        StringBuilder text = new StringBuilder();
+        StringBuilder text = new StringBuilder(UNPREPARED);
         List<Object> values = new ArrayList<>(parameters.size());
         int copied = 0;
         for (Object parameter : parameters) {

@@ -310,6 +310,7 @@ BEGIN
     CALL reactive_lock_begin_1();
     BEGIN
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN ROLLBACK AND NO CHAIN NO RELEASE; RESIGNAL; END;
+        /*M! SET STATEMENT sql_safe_updates = 0 FOR */
         DELETE reactive_lock FROM (
             SELECT name FROM reactive_lock WHERE held_until < v_before AND token + (tokens - 1) < v_before
             LIMIT p_limit FOR UPDATE SKIP LOCKED

@@ -35,7 +35,8 @@ class MySqlStorageTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
-    private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
+    private final MySqlFixture fixture =
+            new MySqlFixture(MYSQL.server(), MySqlFixture.DRIVER, "SET sql_safe_updates = 1");
 
     @AfterEach
     void close() {
