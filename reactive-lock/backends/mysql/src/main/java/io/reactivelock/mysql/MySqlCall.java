@@ -36,7 +36,7 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
      * Without this prefix, r2dbc-mariadb prepares each CALL on the server, and with {@code useServerPrepStmts} every
      * statement. That pins the session in a proxy, and fails for some statements without parameters.
      */
-    private static final String UNPREPARED = "/*text*/";
+    private static final String UNPREPARED = "/*text*/ ";
 
     /** Returns a call that emits the rows of a query or a procedure. */
     static <T> MySqlCall<T> rows(String what, String sql, List<?> parameters, Function<? super Readable, T> reader) {
