@@ -4,15 +4,15 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.r2dbc.internal.Connections;
-import io.reactivelock.fencing.r2dbc.internal.Results;
+import io.reactivelock.fencing.r2dbc.tools.Dialect.Operation;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -33,14 +33,15 @@ public final class Once {
     /** The number of ids that one transaction deletes. */
     private static final int BATCH = 1_000;
 
-    private final String consumer;
-    private final Transactions transactions;
-    private final PostgresFence operations;
+    /** How often a waiting attempt starts again because another one came first. Each time, an attempt has failed. */
+    private static final int OVERTAKEN = 100;
 
-    private Once(ConnectionFactory pool, String consumer, FencingGuardOptions options) {
-        this.consumer = consumer;
-        this.transactions = new Transactions(pool, options);
-        this.operations = PostgresFence.create(options);
+    private final Dialect dialect;
+    private final Function<String, Operation> operations;
+
+    private Once(Dialect dialect, String consumer) {
+        this.dialect = dialect;
+        this.operations = dialect.operationsOf(consumer);
     }
 
     /**
@@ -64,8 +65,8 @@ public final class Once {
      * @return a new instance
      */
     public static Once create(ConnectionFactory pool, String consumer, FencingGuardOptions options) {
-        Once once = new Once(Objects.requireNonNull(pool, "pool"), consumer, options);
-        once.operations.once(consumer, "any"); // validates the consumer name
+        Once once = new Once(Dialect.of(pool, options), consumer);
+        Operation unused = once.operations.apply("any"); // validates the consumer name
         return once;
     }
 
@@ -83,13 +84,16 @@ public final class Once {
      * @return the work's value
      */
     public <T> Mono<T> run(String operation, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        FenceCall begin = operations.once(consumer, operation);
-        return transactions.run(begin.what(), connection -> run(connection, operation, work));
+        return inTransaction(
+                operations.apply(operation), (connection, start) -> unlessDone(connection, start, work), OVERTAKEN);
     }
 
     /**
      * Runs the work like {@link #run(String, Function)}, but in the caller's transaction. The operation is done when
-     * that transaction commits. A database error leaves the transaction aborted.
+     * that transaction commits. Roll back after any error. PostgreSQL aborts the transaction after a database error,
+     * but MySQL would commit the id without the work.
+     *
+     * <p>On MySQL, a first attempt that rolls back can end all waiting attempts but one with a transient deadlock.
      *
      * @param connection a connection with an open transaction
      * @param operation the operation id
@@ -102,7 +106,7 @@ public final class Once {
             String operation,
             Function<? super Connection, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        return begun(connection, operation).filter(OperationStart::isFirst).flatMap(first -> first(connection, work));
+        return operations.apply(operation).begin(connection).flatMap(start -> unlessDone(connection, start, work));
     }
 
     /**
@@ -113,8 +117,8 @@ public final class Once {
      * @return the work's value, from this call or from the call that ran the work
      */
     public Mono<String> remember(String operation, Function<? super Connection, ? extends Publisher<String>> work) {
-        FenceCall begin = operations.once(consumer, operation);
-        return transactions.run(begin.what(), connection -> remember(connection, operation, work));
+        Operation id = operations.apply(operation);
+        return inTransaction(id, (connection, start) -> remembered(connection, id, start, work), OVERTAKEN);
     }
 
     /**
@@ -128,11 +132,8 @@ public final class Once {
     public Mono<String> remember(
             Connection connection, String operation, Function<? super Connection, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
-        return begun(connection, operation)
-                .flatMap(begun -> begun.isFirst()
-                        ? Once.<String>first(connection, work)
-                                .delayUntil(result -> remembered(connection, operation, result))
-                        : Mono.justOrEmpty(begun.result()));
+        Operation id = operations.apply(operation);
+        return id.begin(connection).flatMap(start -> remembered(connection, id, start, work));
     }
 
     /**
@@ -143,30 +144,42 @@ public final class Once {
      * @return the number of deleted ids
      */
     public Mono<Long> forget(Duration age) {
-        Mono<Long> batch = transactions.committed(PostgresFence.forget(age, BATCH), Long.class);
+        Mono<Long> batch = dialect.forget(age, BATCH);
         return batch.expand(forgotten -> forgotten < BATCH ? Mono.empty() : batch)
                 .reduce(0L, Long::sum);
     }
 
-    private static <T> Mono<T> first(
-            Connection connection, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return Connections.<T>ofWork(connection, work).reduce((first, later) -> first);
+    /** Starts again only before the work, so that one subscription calls the work at most once. */
+    private <T> Mono<T> inTransaction(Operation id, BiFunction<Connection, OperationStart, Mono<T>> work, int repeats) {
+        return Mono.defer(() -> {
+            AtomicBoolean begun = new AtomicBoolean();
+            return dialect.<T>inTransaction(
+                            id.what(),
+                            connection -> id.begin(connection).flatMap(start -> {
+                                begun.set(true);
+                                return work.apply(connection, start);
+                            }))
+                    .onErrorResume(
+                            e -> !begun.get() && repeats > 0 && id.isOvertaken(e),
+                            e -> inTransaction(id, work, repeats - 1));
+        });
     }
 
-    private Mono<OperationStart> begun(Connection connection, String operation) {
-        FenceCall call = operations.once(consumer, operation);
-        return transactions.own(
-                connection,
-                call.what(),
-                Flux.defer(() -> Results.statement(connection, call).execute())
-                        .concatMap(result -> result.map(row -> new OperationStart(
-                                Boolean.TRUE.equals(row.get(0, Boolean.class)), row.get(1, String.class))))
-                        .single());
+    private static <T> Mono<T> unlessDone(
+            Connection connection,
+            OperationStart start,
+            Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        Objects.requireNonNull(work, "work");
+        return start.isFirst() ? Connections.<T>ofWork(connection, work).reduce((first, later) -> first) : Mono.empty();
     }
 
-    private Mono<Void> remembered(Connection connection, String operation, String result) {
-        FenceCall call = operations.remember(consumer, operation, result);
-        return transactions.own(
-                connection, call.what(), Mono.defer(() -> Results.done(Results.statement(connection, call))));
+    private static Mono<String> remembered(
+            Connection connection,
+            Operation id,
+            OperationStart start,
+            Function<? super Connection, ? extends Publisher<String>> work) {
+        return start.isFirst()
+                ? Once.<String>unlessDone(connection, start, work).delayUntil(result -> id.remember(connection, result))
+                : Mono.justOrEmpty(start.result());
     }
 }

@@ -8,13 +8,11 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.internal.Connections;
-import io.reactivelock.fencing.r2dbc.internal.Results;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -24,28 +22,19 @@ import reactor.core.publisher.Mono;
  * cancel that reaches the server. With {@code SKIP LOCKED}, it claims the next jobs of a table.
  *
  * <p>Each subscription is a separate call. The server ends the wait after {@link FencingGuardOptions#lockTimeout()}.
- * This overrides the session's {@code lock_timeout}, which is restored afterwards. A timeout, a deadlock and a locked
- * row under {@code NOWAIT} signal a transient {@link io.reactivelock.fencing.FencingGuardException}. Other errors of
- * the SELECT pass through unchanged. Results arrive on the driver's threads. Thread-safe.
+ * This overrides the session's timeout, which is restored afterwards. MySQL and MariaDB round it up to whole seconds. A
+ * timeout, a deadlock and a locked row under {@code NOWAIT} signal a transient
+ * {@link io.reactivelock.fencing.FencingGuardException}. Other errors of the SELECT pass through unchanged. Results
+ * arrive on the driver's threads. Thread-safe.
  */
 @CheckReturnValue
 public final class RowLock {
-    private static final Pattern LOCKING =
-            Pattern.compile("\\bFOR\\s+(NO\\s+KEY\\s+UPDATE|UPDATE|KEY\\s+SHARE|SHARE)\\b", Pattern.CASE_INSENSITIVE);
+    private static final String WHAT = "lock of rows";
 
-    private static final String LIMIT = """
-            SELECT pg_catalog.set_config('fencing_guard.lock_timeout', pg_catalog.current_setting('lock_timeout'), true);
-            SELECT pg_catalog.set_config('lock_timeout', '%d', true)""";
+    private final Dialect dialect;
 
-    private static final String GIVE_BACK =
-            "SELECT pg_catalog.set_config('lock_timeout', pg_catalog.current_setting('fencing_guard.lock_timeout'), true)";
-
-    private final Transactions transactions;
-    private final String limit;
-
-    private RowLock(ConnectionFactory pool, FencingGuardOptions options) {
-        this.transactions = new Transactions(pool, options);
-        this.limit = LIMIT.formatted(options.lockTimeout().toMillis());
+    private RowLock(Dialect dialect) {
+        this.dialect = dialect;
     }
 
     /**
@@ -66,7 +55,7 @@ public final class RowLock {
      * @return a new instance
      */
     public static RowLock create(ConnectionFactory pool, FencingGuardOptions options) {
-        return new RowLock(Objects.requireNonNull(pool, "pool"), options);
+        return new RowLock(Dialect.of(pool, options));
     }
 
     /**
@@ -78,7 +67,7 @@ public final class RowLock {
      * back. It cannot stop a commit.
      *
      * @param sql one SELECT with {@code FOR UPDATE}, or another locking clause; parameters are {@code $1}, {@code $2}
-     *     and so on
+     *     and so on for PostgreSQL, and {@code ?} for MySQL
      * @param bind binds the parameters; called at each subscription
      * @param row reads a row
      * @param work receives the connection and the locked rows (at least one); must not commit or close the connection
@@ -93,16 +82,18 @@ public final class RowLock {
             BiFunction<? super Connection, ? super List<R>, ? extends Publisher<? extends T>> work) {
         requireLocking(sql);
         Objects.requireNonNull(work, "work");
-        return transactions.run(
-                "lock of rows",
+        return dialect.inTransaction(
+                WHAT,
                 connection -> this.<R>lock(connection, sql, bind, row)
                         .filter(rows -> !rows.isEmpty())
                         .flatMapMany(rows -> Connections.<T>ofWork(connection, it -> work.apply(it, rows))));
     }
 
     /**
-     * Locks rows until the caller's transaction ends. An error leaves the transaction aborted. A cancel does not stop
-     * the wait, as described for {@link TransactionLock#lock}.
+     * Locks rows until the caller's transaction ends. Roll back after an error. A cancel does not stop the wait, as
+     * described for {@link TransactionLock#lock}.
+     *
+     * <p>At MySQL's REPEATABLE READ, the locked rows are current, but plain reads still use the transaction's snapshot.
      *
      * @param connection a connection with an open transaction
      * @param sql one SELECT with {@code FOR UPDATE}, or another locking clause
@@ -123,22 +114,11 @@ public final class RowLock {
                         () -> bind.apply(connection.createStatement(sql)).execute())
                 .concatMap(result -> result.<R>map(row))
                 .collectList();
-        // the statements are pipelined; an error of one cancels the others
-        return transactions.ofUser(
-                connection,
-                "lock of rows",
-                Mono.zip(settings(connection, limit), Results.toTheEnd(rows), settings(connection, GIVE_BACK))
-                        .map(answers -> answers.getT2()));
+        return dialect.lockRows(connection, WHAT, rows);
     }
 
-    private static Mono<Boolean> settings(Connection connection, String sql) {
-        return Results.toTheEnd(
-                Mono.defer(() -> Results.done(connection.createStatement(sql).fetchSize(0)))
-                        .thenReturn(true));
-    }
-
-    private static void requireLocking(String sql) {
-        if (!LOCKING.matcher(sql).find()) {
+    private void requireLocking(String sql) {
+        if (!dialect.isLocking(sql)) {
             throw new IllegalArgumentException(
                     "sql must be a SELECT with FOR UPDATE or another locking clause, but was: "
                             + FencingGuardException.excerpt(sql));

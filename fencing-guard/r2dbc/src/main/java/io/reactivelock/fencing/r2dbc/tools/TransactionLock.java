@@ -6,7 +6,8 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.internal.Connections;
 import io.reactivelock.fencing.r2dbc.internal.NestedWriteCheck;
-import io.reactivelock.fencing.r2dbc.internal.Results;
+import io.reactivelock.fencing.r2dbc.tools.Dialect.Mode;
+import io.reactivelock.fencing.r2dbc.tools.Dialect.Names;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -15,27 +16,27 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
 /**
- * A lock on a name for the length of a transaction: {@code pg_advisory_xact_lock}. Use it when no row exists to lock.
- * It needs no table, lease time or fencing token, because only the end of the transaction or session releases it.
+ * A lock on a name for the length of a transaction. Use it when no row exists to lock. It needs no lease time or
+ * fencing token, because only the end of the transaction or session releases it.
  *
- * <p>PostgreSQL locks a number, the {@link #key}. Names with the same key block each other, which never weakens
- * exclusion. Other users of advisory locks in the database share the keys. Several names are locked in a fixed order.
+ * <p>PostgreSQL locks a number, the {@link #key}, with {@code pg_advisory_xact_lock}. Other users of advisory locks in
+ * the database share the keys. MySQL and MariaDB lock one of 65,536 rows, the {@link #slot}, in a table that
+ * {@link #createSchema} creates. Names with the same number block each other, which never weakens exclusion. Several
+ * names are locked in a fixed order.
  *
  * <p>Each subscription is a separate call. The server ends the wait after {@link FencingGuardOptions#lockTimeout()}.
- * This overrides the session's {@code lock_timeout}, which is restored afterwards. Failures signal
- * {@link io.reactivelock.fencing.FencingGuardException}, which is transient after a timeout or a deadlock. A standby
- * rejects the lock. Results arrive on the driver's threads. Thread-safe.
+ * This overrides the session's timeout, which is restored afterwards. MySQL and MariaDB round it up to whole seconds.
+ * Failures signal {@link io.reactivelock.fencing.FencingGuardException}, which is transient after a timeout or a
+ * deadlock. A standby rejects the lock. Results arrive on the driver's threads. Thread-safe.
  */
 @CheckReturnValue
 public final class TransactionLock {
     private final ConnectionFactory pool;
-    private final Transactions transactions;
-    private final long waitMillis;
+    private final Dialect dialect;
 
     private TransactionLock(ConnectionFactory pool, FencingGuardOptions options) {
         this.pool = pool;
-        this.transactions = new Transactions(pool, options);
-        this.waitMillis = options.lockTimeout().toMillis();
+        this.dialect = Dialect.of(pool, options);
     }
 
     /**
@@ -57,6 +58,17 @@ public final class TransactionLock {
      */
     public static TransactionLock create(ConnectionFactory pool, FencingGuardOptions options) {
         return new TransactionLock(Objects.requireNonNull(pool, "pool"), options);
+    }
+
+    /**
+     * Creates and fills the table {@code fencing_guard_slot} on MySQL and MariaDB. PostgreSQL needs no table, so the
+     * call does nothing there. It can be repeated, even concurrently or while names are locked. A cancel takes effect
+     * between two statements.
+     *
+     * @return completion when the table is complete
+     */
+    public Mono<Void> createSchema() {
+        return dialect.createSchemaOfNames();
     }
 
     /**
@@ -85,8 +97,7 @@ public final class TransactionLock {
      */
     public <T> Mono<T> withLock(
             Collection<String> names, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        AdvisoryLocks locks = AdvisoryLocks.of(names);
-        return inTransaction(locks, locks.waiting(waitMillis), work);
+        return inTransaction(dialect.names(names), Mode.WAIT_IN_OWN, work);
     }
 
     /**
@@ -100,15 +111,17 @@ public final class TransactionLock {
      */
     public <T> Mono<T> tryWithLock(
             Collection<String> names, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        AdvisoryLocks locks = AdvisoryLocks.of(names);
-        return inTransaction(locks, locks.trying(), work);
+        return inTransaction(dialect.names(names), Mode.TRY_IN_OWN, work);
     }
 
     /**
-     * Waits for the locks, and holds them until the caller's transaction ends. The transaction must use READ COMMITTED,
-     * because an older snapshot would miss the previous holder's commit. An error leaves the transaction aborted.
+     * Waits for the locks, and holds them until the caller's transaction ends. Roll back after an error.
      *
-     * <p>A cancel does not stop the wait, which ends at the latest after the lock timeout. PostgreSQL's cancel request
+     * <p>An older snapshot would miss the previous holder's commit. PostgreSQL therefore needs READ COMMITTED. MySQL
+     * accepts every level, and fails with a transient error if the snapshot is too old. At REPEATABLE READ, lock before
+     * the first read.
+     *
+     * <p>A cancel does not stop the wait, which ends at the latest after the lock timeout. A cancel request
      * names a session, not a statement, and could hit the caller's next statement. If the guard or a tool of this
      * package began the transaction, cancelling that outer call does stop the wait.
      *
@@ -117,20 +130,22 @@ public final class TransactionLock {
      * @return completion when all are locked
      */
     public Mono<Void> lock(Connection connection, String... names) {
-        AdvisoryLocks locks = AdvisoryLocks.of(List.of(names));
-        return locked(connection, locks, locks.waiting(waitMillis)).then();
+        return dialect.names(List.of(names))
+                .locking(Mode.WAIT_IN_CALLERS)
+                .apply(connection)
+                .then();
     }
 
     /**
      * Takes the locks like {@link #lock} if all names are free. Otherwise it takes none.
      *
      * @param connection a connection with an open transaction
-     * @param names the lock names, at least one
+     * @param names the lock names, at least one. MySQL and MariaDB take exactly one, because they cannot release a row
+     *     before the transaction ends; use {@link #tryWithLock} for several
      * @return whether all are locked
      */
     public Mono<Boolean> tryLock(Connection connection, String... names) {
-        AdvisoryLocks locks = AdvisoryLocks.of(List.of(names));
-        return locked(connection, locks, locks.trying());
+        return dialect.names(List.of(names)).locking(Mode.TRY_IN_CALLERS).apply(connection);
     }
 
     /**
@@ -145,8 +160,19 @@ public final class TransactionLock {
         return AdvisoryLocks.key(name);
     }
 
+    /**
+     * Returns the row of {@code fencing_guard_slot} that MySQL and MariaDB lock for a name. It is the first two bytes
+     * of the {@link #key}, and stays the same in every version. Two names share a slot with a chance of 1 in 65,536.
+     *
+     * @param name a lock name
+     * @return a number from 0 to 65,535
+     */
+    public static int slot(String name) {
+        return (int) LockSlots.slot(name);
+    }
+
     private <T> Mono<T> inTransaction(
-            AdvisoryLocks locks, String sql, Function<? super Connection, ? extends Publisher<? extends T>> work) {
+            Names locks, Mode mode, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         List<NestedWriteCheck> marks = locks.keys().stream()
                 .map(key -> new NestedWriteCheck(pool, "lock " + key))
@@ -156,22 +182,14 @@ public final class TransactionLock {
             marked = mark.mark(marked);
         }
         Function<Connection, Publisher<T>> whenLocked = marked;
-        Mono<T> call = transactions.run(
+        Function<Connection, Mono<Boolean>> locking = locks.locking(mode);
+        Mono<T> call = dialect.inTransaction(
                 locks.what(),
-                connection -> locked(connection, locks, sql)
-                        .filter(all -> all)
-                        .flatMapMany(all -> whenLocked.apply(connection)));
+                connection ->
+                        locking.apply(connection).filter(all -> all).flatMapMany(all -> whenLocked.apply(connection)));
         for (NestedWriteCheck mark : marks) {
             call = mark.refuseInside(locks.what(), call);
         }
         return call;
-    }
-
-    private Mono<Boolean> locked(Connection connection, AdvisoryLocks locks, String sql) {
-        return transactions.own(
-                connection,
-                locks.what(),
-                Mono.defer(() -> Results.only(connection.createStatement(sql).fetchSize(0), String.class))
-                        .map(Boolean::valueOf));
     }
 }

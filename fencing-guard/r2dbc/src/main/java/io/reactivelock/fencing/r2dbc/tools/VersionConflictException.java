@@ -14,9 +14,22 @@ public final class VersionConflictException extends RuntimeException {
     private final @Nullable Long found;
 
     VersionConflictException(long expected, @Nullable Long found) {
-        super(message(expected, found));
+        this(message(expected, found), expected, found);
+    }
+
+    private VersionConflictException(String message, long expected, @Nullable Long found) {
+        super(message);
         this.expected = expected;
         this.found = found;
+    }
+
+    /** Reports a write without effect in a transaction whose snapshot can hide the row's current version. */
+    static VersionConflictException inSnapshot(long expected) {
+        return new VersionConflictException(
+                "no row was written with version " + expected + "; at REPEATABLE READ the snapshot hides a newer"
+                        + " version, so restart the transaction; otherwise check the WHERE clause",
+                expected,
+                expected);
     }
 
     private static String message(long expected, @Nullable Long found) {

@@ -6,7 +6,6 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.internal.Connections;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -25,11 +24,11 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public final class VersionedWrite {
-    private final Transactions transactions;
+    private final Dialect dialect;
     private final FullJitter repeats;
 
-    private VersionedWrite(Transactions transactions, FullJitter repeats) {
-        this.transactions = transactions;
+    private VersionedWrite(Dialect dialect, FullJitter repeats) {
+        this.dialect = dialect;
         this.repeats = repeats;
     }
 
@@ -52,8 +51,7 @@ public final class VersionedWrite {
      */
     public static VersionedWrite create(ConnectionFactory pool, FencingGuardOptions options) {
         return new VersionedWrite(
-                new Transactions(Objects.requireNonNull(pool, "pool"), options),
-                new FullJitter(10, Duration.ofMillis(10), Duration.ofSeconds(1)));
+                Dialect.of(pool, options), new FullJitter(10, Duration.ofMillis(10), Duration.ofSeconds(1)));
     }
 
     /**
@@ -71,7 +69,7 @@ public final class VersionedWrite {
             throw new IllegalArgumentException("attempts must be 1 or more and 0 < shortest <= longest, but were "
                     + attempts + ", " + shortest + " and " + longest);
         }
-        return new VersionedWrite(transactions, new FullJitter(attempts, shortest, longest));
+        return new VersionedWrite(dialect, new FullJitter(attempts, shortest, longest));
     }
 
     /**
@@ -93,14 +91,17 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return transactions
-                .<T>run("versioned write", connection -> write(connection, read, change, write))
+        return dialect.<T>inTransaction(
+                        "versioned write", connection -> attempt(connection, false, read, change, write))
                 .retryWhen(repeats.retry());
     }
 
     /**
      * Makes one attempt of {@link #write(Function, UnaryOperator, BiFunction)} in the caller's transaction. After a
      * conflict, the caller must restart the transaction, because its earlier reads may be stale too.
+     *
+     * <p>MySQL's REPEATABLE READ loses no update either. There {@link VersionConflictException#found()} is the version
+     * in the transaction's snapshot, unless {@code read} locks the row.
      *
      * @param connection a connection with an open transaction at READ COMMITTED
      * @param read emits the row with its version, or completes empty
@@ -114,10 +115,21 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        Mono<Versioned<T>> row =
-                Connections.<Versioned<T>>ofWork(connection, read).singleOrEmpty();
+        return attempt(connection, dialect.hidesConflicts(), read, change, write);
+    }
+
+    private static <T> Mono<T> attempt(
+            Connection connection,
+            boolean mayReadSnapshot,
+            Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
+            UnaryOperator<T> change,
+            BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
+        // calls the function again after a conflict, because r2dbc-mariadb forgets the parameters of an executed
+        // statement
+        Mono<Versioned<T>> row = Mono.defer(
+                () -> Connections.<Versioned<T>>ofWork(connection, read).singleOrEmpty());
         return row.flatMap(found -> written(connection, found, change, write)
-                .switchIfEmpty(Mono.defer(() -> conflict(found.version(), row))));
+                .switchIfEmpty(Mono.defer(() -> conflict(found.version(), mayReadSnapshot, row))));
     }
 
     /** Emits the new value, or completes empty if no row had the expected version. */
@@ -136,9 +148,11 @@ public final class VersionedWrite {
                 .next();
     }
 
-    private static <T> Mono<T> conflict(long expected, Mono<Versioned<T>> row) {
+    private static <T> Mono<T> conflict(long expected, boolean mayReadSnapshot, Mono<Versioned<T>> row) {
         return row.map(Versioned::version)
-                .map(now -> new VersionConflictException(expected, now))
+                .map(now -> mayReadSnapshot && now == expected
+                        ? VersionConflictException.inSnapshot(expected)
+                        : new VersionConflictException(expected, now))
                 .defaultIfEmpty(new VersionConflictException(expected, null))
                 .flatMap(Mono::error);
     }

@@ -1,6 +1,6 @@
 /**
- * Alternatives to a distributed lock, for data that is all in one PostgreSQL database. Each tool joins the caller's
- * transaction or opens its own.
+ * Alternatives to a distributed lock, for data that is all in one PostgreSQL, MySQL or MariaDB database. Each tool
+ * recognises the database by its {@code ConnectionFactory}, and joins the caller's transaction or opens its own.
  *
  * <pre>{@code
  * // once, even if the message is delivered again; needs the table from the guard's createSchema()

@@ -6,16 +6,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.testservers.PostgresExtension;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
 /** Why there is no tool for {@code pg_advisory_lock}: what the page about one database says of it. */
 class SessionLocksTest extends ToolScenarios {
+    @RegisterExtension
+    static final PostgresExtension POSTGRES = new PostgresExtension();
+
     private final long key = TransactionLock.key(name);
-    private final ConnectionPool one = database.pool(1);
+    private final ConnectionPool one = Database.pool(database.factory(), 1);
     private final Connection other = begin();
+
+    SessionLocksTest() {
+        super(PostgresToolDatabase.on(POSTGRES.server()));
+    }
 
     @Test
     void itIsReentrantAndAPoolKeepsIt() {

@@ -12,15 +12,11 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.Database;
-import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -33,23 +29,14 @@ abstract class ToolScenarios {
     static final FencingGuardOptions PATIENT =
             FencingGuardOptions.defaults().replyTimeout(Duration.ofMinutes(2)).lockTimeout(Duration.ofMinutes(1));
 
-    @RegisterExtension
-    static final PostgresExtension POSTGRES = new PostgresExtension();
-
-    private static @Nullable Database shared;
-
-    final Database database = database();
-    final ConnectionPool pool = database.pool(4);
+    final ToolDatabase database;
+    final ConnectionPool pool;
     final String name = "tool:" + UUID.randomUUID();
     private final List<Connection> sessions = new ArrayList<>();
 
-    private static synchronized Database database() {
-        if (shared == null) {
-            shared = Database.create(POSTGRES.server());
-            shared.execute(
-                    "CREATE TABLE account (id text PRIMARY KEY, version bigint NOT NULL, amount bigint NOT NULL)");
-        }
-        return shared;
+    ToolScenarios(ToolDatabase database) {
+        this.database = database;
+        this.pool = Database.pool(database.factory(), 4);
     }
 
     @AfterEach
@@ -60,19 +47,12 @@ abstract class ToolScenarios {
         pool.close().block(PATIENCE);
     }
 
-    /** No transaction is open, and nobody stands in line for a lock. */
     void nobodyIsAtWork() {
-        database.await(
-                "SELECT count(*) FROM pg_stat_activity WHERE application_name = '" + database.schema()
-                        + "' AND state <> 'idle' AND pid <> pg_backend_pid()",
-                0);
+        database.awaitIdle();
     }
 
     void awaitWaiting(long sessions) {
-        database.await(
-                "SELECT count(DISTINCT pid) FROM pg_locks JOIN pg_stat_activity USING (pid)"
-                        + " WHERE NOT granted AND application_name = '" + database.schema() + "'",
-                sessions);
+        database.awaitWaiting(sessions);
     }
 
     void awaitNoneAcquired() {
@@ -126,12 +106,6 @@ abstract class ToolScenarios {
 
     static Mono<Long> rows(Statement statement) {
         return Flux.from(statement.execute()).flatMap(Result::getRowsUpdated).reduce(0L, Long::sum);
-    }
-
-    static long lockTimeoutMillis(Connection connection) {
-        return Objects.requireNonNull(
-                Database.query(connection, "SELECT setting::bigint FROM pg_settings WHERE name = 'lock_timeout'")
-                        .blockLast(PATIENCE));
     }
 
     static Mono<Boolean> onlyTransient(Throwable error) {

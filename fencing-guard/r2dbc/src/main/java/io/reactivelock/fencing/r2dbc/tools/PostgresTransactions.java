@@ -15,10 +15,10 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
 /**
- * The transactions and statements of the tools. New transactions use READ COMMITTED regardless of the session's
+ * The transactions of the tools on PostgreSQL. New transactions use READ COMMITTED regardless of the session's
  * default, so a read after a lock wait sees the previous holder's commit.
  */
-final class Transactions {
+final class PostgresTransactions {
     /** The placeholder is the idle timeout, which applies unless the session has a shorter one. */
     private static final String OPEN = """
             BEGIN ISOLATION LEVEL READ COMMITTED;
@@ -45,7 +45,7 @@ final class Transactions {
     private final Connections connections;
     private final String open;
 
-    Transactions(ConnectionFactory pool, FencingGuardOptions options) {
+    PostgresTransactions(ConnectionFactory pool, FencingGuardOptions options) {
         this.connections = new Connections(pool, options);
         this.open = OPEN.formatted(options.idleInTransactionTimeout().toMillis());
     }

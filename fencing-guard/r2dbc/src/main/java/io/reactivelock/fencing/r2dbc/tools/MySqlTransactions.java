@@ -1,0 +1,87 @@
+package io.reactivelock.fencing.r2dbc.tools;
+
+import static io.reactivelock.fencing.r2dbc.internal.MySqlConnections.ERRORS;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.R2dbcTransientResourceException;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.mysql.internal.MySqlArguments;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.r2dbc.internal.MySqlConnections;
+import io.reactivelock.sql.internal.MySqlFailure;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+
+/** The transactions and statements of the tools on MySQL and MariaDB. */
+final class MySqlTransactions {
+    private static final String LIMIT = "SET @fencing_guard_tool_wait = @@session.innodb_lock_wait_timeout,"
+            + " @@session.innodb_lock_wait_timeout = ";
+    private static final String GIVE_BACK = "SET @@session.innodb_lock_wait_timeout = @fencing_guard_tool_wait";
+
+    private final MySqlConnections connections;
+    private final String limit;
+
+    MySqlTransactions(ConnectionFactory pool, FencingGuardOptions options) {
+        this.connections = new MySqlConnections(pool, options);
+        this.limit = LIMIT + MySqlArguments.seconds(options.lockTimeout());
+    }
+
+    /** Begins a transaction at READ COMMITTED, runs the work and commits. */
+    <T> Mono<T> run(String what, Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        return connections.inTransaction(what, work);
+    }
+
+    /** Runs an auto-commit statement. */
+    <T> Mono<T> committed(String what, Function<Connection, Mono<T>> statement) {
+        return connections.inOneStatement(what, statement).onErrorMap(e -> ERRORS.own(what, Stage.COMMIT, e));
+    }
+
+    /** Runs a tool's own statements in an open transaction. */
+    <T> Mono<T> own(Connection connection, String what, Mono<T> statements) {
+        return bounded(connection, what, statements).onErrorMap(e -> ERRORS.own(what, Stage.OPEN, e));
+    }
+
+    /** Runs a statement with user SQL, and passes the errors of that SQL through. */
+    <T> Mono<T> ofUser(Connection connection, String what, Mono<T> statement) {
+        return bounded(connection, what, statement)
+                .onErrorMap(e -> isOfRowFunction(e) ? e : ERRORS.ofUser(what, Stage.OPEN, e));
+    }
+
+    /** r2dbc-mariadb reports a wrong column type like this. Without a number, it would count as a lost connection. */
+    private static boolean isOfRowFunction(Throwable error) {
+        return error instanceof R2dbcTransientResourceException && MySqlFailure.number(error) == 0;
+    }
+
+    /**
+     * Runs statements under the lock timeout. The setting belongs to the session, so no rollback restores it (T3). A
+     * cancel queues the restoration at once, ahead of the caller's next statement.
+     */
+    <T> Mono<T> waiting(Connection connection, Mono<T> statements) {
+        return Mono.defer(() -> {
+            Mono<Long> giveBack = MySqlResults.count(connection, GIVE_BACK).cache();
+            // a failure here means a lost session, and must not hide the first error
+            Mono<Long> afterFailure = giveBack.onErrorComplete();
+            return Mono.zip(MySqlResults.count(connection, limit), statements, (limited, value) -> value)
+                    .onErrorResume(e -> afterFailure.then(Mono.error(e)))
+                    .delayUntil(value -> giveBack)
+                    .doOnCancel(afterFailure::subscribe);
+        });
+    }
+
+    /** Tells whether an error, translated or not, has this number. */
+    static boolean hasNumber(Throwable error, int number) {
+        Throwable cause = error.getCause();
+        return MySqlFailure.number(error instanceof FencingGuardException && cause != null ? cause : error) == number;
+    }
+
+    /** Sends no further statement after a cancel, when the connection may already serve its next user. */
+    private <T> Mono<T> bounded(Connection connection, String what, Mono<T> statements) {
+        return Mono.defer(() -> connection.isAutoCommit()
+                ? Mono.<T>error(FenceErrors.autoCommit(what))
+                : connections.reply(statements));
+    }
+}

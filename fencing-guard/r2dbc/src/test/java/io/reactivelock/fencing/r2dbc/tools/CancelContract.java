@@ -1,0 +1,108 @@
+package io.reactivelock.fencing.r2dbc.tools;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.spi.Connection;
+import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.testservers.TcpProxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Hooks;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.test.StepVerifier;
+
+/** A request to cancel names a session, not a statement: it reaches the one that it is meant for, and no other. */
+abstract class CancelContract extends ToolScenarios {
+    private static final int CALLS = 400;
+
+    final TcpProxy proxy = TcpProxy.to(database.host(), database.port());
+    final ConnectionPool one = Database.pool(database.factory(proxy.host(), proxy.port()), 1);
+    final TransactionLock locks = TransactionLock.create(one);
+
+    CancelContract(ToolDatabase database) {
+        super(database);
+    }
+
+    @BeforeEach
+    void dropErrors() {
+        // what a cancelled call ends with has nobody to go to
+        Hooks.onErrorDropped(e -> {});
+    }
+
+    @AfterEach
+    void close() {
+        Hooks.resetOnErrorDropped();
+        proxy.heal();
+        one.close().block(PATIENCE);
+        proxy.close();
+    }
+
+    @Test
+    void theConnectionIsKeptUntilTheRequestHasDoneWhatItCould() { // T4
+        Connection holder = begin();
+        locks.lock(holder, name).block(PATIENCE);
+        Disposable waiting = locks.withLock(name, it -> Mono.empty()).subscribe();
+        awaitWaiting(1);
+        proxy.holdRequests();
+        long accepted = proxy.accepted();
+
+        waiting.dispose();
+        proxy.whenAccepted(accepted + 1).block(PATIENCE);
+        // the lock is granted before the request arrives, and the transaction is rolled back
+        proxy.connections().get(0).releaseRequests();
+        commit(holder);
+
+        StepVerifier.create(one.create()
+                        .flatMap(
+                                next -> Database.run(next, database.sleep(0.01)).then(Mono.from(next.close()))))
+                .expectSubscription()
+                .expectNoEvent(Duration.ofMillis(300))
+                .then(proxy::releaseRequests)
+                .expectComplete()
+                .verify(PATIENCE);
+    }
+
+    @Test
+    void cancelsAtRandomMomentsHitNobodyElseAndLeaveNoWaiter() { // T4, G7
+        TransactionLock contended = TransactionLock.create(pool);
+
+        // every other call is somebody else's statement, on the same connections, and none of these may fail
+        Flux.range(0, CALLS)
+                .flatMap(
+                        i -> i % 2 == 0
+                                ? cancelSometime(contended.withLock(name, it -> Database.run(it, database.sleep(0.03))))
+                                : bystander(),
+                        16)
+                .then()
+                .block(Duration.ofMinutes(2));
+
+        awaitNoneAcquired();
+        nobodyIsAtWork();
+        assertThat(contended.tryWithLock(List.of(name), it -> Mono.just("free")).block(PATIENCE))
+                .isEqualTo("free");
+    }
+
+    private Mono<Void> bystander() {
+        return Mono.usingWhen(
+                pool.create(), connection -> Database.run(connection, database.sleep(0.005)), Connection::close);
+    }
+
+    /** Completes when the call was cancelled, or ended before that. */
+    private static Mono<Void> cancelSometime(Mono<Void> call) {
+        return Mono.create(done -> {
+            Disposable running = call.doFinally(signal -> done.success()).subscribe(nothing -> {}, failed -> {});
+            Schedulers.parallel()
+                    .schedule(running::dispose, ThreadLocalRandom.current().nextInt(120), TimeUnit.MILLISECONDS);
+        });
+    }
+}
