@@ -8,8 +8,8 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>vertx-adapter-pg-guard</artifactId>
-  <name>Adapter for Vert.x: fencing guard on the PostgreSQL client</name>
-  <description>The fencing guard for PostgreSQL, on the Vert.x PostgreSQL client</description>
+  <name>Adapter for Vert.x: fencing guard on the SQL clients</name>
+  <description>The fencing guard for PostgreSQL, MySQL and MariaDB, on the Vert.x SQL clients</description>
 
   <properties>
     <module.name>io.reactivelock.pgguard</module.name>
@@ -25,8 +25,17 @@
       <artifactId>fencing-guard-postgresql</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard-mysql-sql</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-pg-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-mysql-client</artifactId>
+      <scope>test</scope>
     </dependency>
     <!-- pins the tested version; otherwise an application would get the R2DBC driver's older version -->
     <dependency>
@@ -76,6 +85,16 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb</groupId>
+      <artifactId>r2dbc-mariadb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

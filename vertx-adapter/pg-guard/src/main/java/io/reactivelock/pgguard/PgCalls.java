@@ -9,9 +9,6 @@ import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.FutureInternal;
-import io.vertx.core.internal.PromiseInternal;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.Row;
 import io.vertx.sqlclient.RowSet;
@@ -90,7 +87,7 @@ final class PgCalls {
 
     /** Runs the check as the first statement of the caller's transaction. */
     Future<Void> check(SqlConnection connection, VertxHolder holder, FenceCall call) {
-        return onCallersContext(observed(new PgSession(connection, options)
+        return ClientSession.onCallersContext(observed(new PgSession(connection, options)
                 .inOpenTransaction(() -> ofFence(call, run(connection, holder.limited(call))))
                 .onSuccess(done -> holder.startKeepAlive(connection))
                 .recover(error -> Future.failedFuture(PgErrors.ERRORS.own(call.what(), Stage.OPEN, error)))
@@ -200,16 +197,5 @@ final class PgCalls {
     private static Tuple append(Tuple tuple, FenceCall call) {
         call.parameters().forEach(tuple::addValue);
         return tuple;
-    }
-
-    /** Moves the result to the caller's context, because a connection replies on the context that borrowed it. */
-    private static <T> Future<T> onCallersContext(Future<T> future) {
-        ContextInternal caller = ContextInternal.current();
-        if (caller == null || ((FutureInternal<T>) future).context() == caller) {
-            return future;
-        }
-        PromiseInternal<T> promise = caller.promise();
-        future.onComplete(promise);
-        return promise.future();
     }
 }

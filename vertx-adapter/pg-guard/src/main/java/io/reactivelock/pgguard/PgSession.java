@@ -5,21 +5,16 @@ import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import io.vertx.pgclient.PgConnection;
 import io.vertx.pgclient.PgNotice;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One connection, used by one call for one step at a time, with a timeout on every reply. */
-final class PgSession {
+/** The guard's statements and transactions on one connection to PostgreSQL. */
+final class PgSession extends ClientSession {
     /** The warning of a BEGIN inside a transaction, which plain SQL has opened without the client's knowledge. */
     private static final String ALREADY_OPEN = "25001";
 
@@ -27,45 +22,23 @@ final class PgSession {
     private static final String STANDBY_WAIT = "SyncRepWaitForLSN";
 
     private final SqlConnection connection;
-    private final long replyMillis;
-    private final Promise<Void> ended = Promise.promise();
     private volatile @Nullable Throwable closeReason;
     private volatile boolean alreadyOpen;
     private volatile boolean begun;
     private volatile @Nullable String unconfirmed;
-    private volatile boolean lost;
 
     PgSession(SqlConnection connection, FencingGuardOptions options) {
+        super(connection, options);
         this.connection = connection;
-        this.replyMillis = options.replyTimeout().toMillis();
     }
 
-    /** Borrows a connection and returns it before the result. A connection that arrives too late is returned too. */
     static <T> Future<T> borrow(
             Pool pool, String what, FencingGuardOptions options, Function<PgSession, Future<T>> use) {
-        Future<SqlConnection> grant = connectionOf(pool);
-        return grant.timeout(options.replyTimeout().toMillis(), TimeUnit.MILLISECONDS)
-                .recover(error -> {
-                    if (grant.failed()) {
-                        return Future.failedFuture(PgErrors.ERRORS.ofConnecting(what, error));
-                    }
-                    grant.onSuccess(SqlConnection::close);
-                    return Future.failedFuture(FenceErrors.noConnection(what, options));
-                })
-                .compose(connection -> {
-                    PgSession session = new PgSession(connection, options);
-                    session.listen();
-                    return use.apply(session).recover(session::failed).eventually(session::giveBack);
-                });
-    }
-
-    private static Future<SqlConnection> connectionOf(Pool pool) {
-        try {
-            return pool.getConnection();
-        } catch (RejectedExecutionException e) {
-            // the Vertx is closed, so its contexts cannot deliver the failure
-            return Future.failedFuture(e);
-        }
+        return connect(pool, what, options, PgErrors.ERRORS::ofConnecting).compose(connection -> {
+            PgSession session = new PgSession(connection, options);
+            session.listen();
+            return session.borrowedFor(() -> use.apply(session).recover(session::failed));
+        });
     }
 
     private void listen() {
@@ -74,7 +47,12 @@ final class PgSession {
         if (connection instanceof PgConnection pg) {
             pg.noticeHandler(this::noticed);
         }
-        connection.closeHandler(nothing -> Vertx.currentContext().runOnContext(noticed -> ended.complete()));
+    }
+
+    @Override
+    Throwable explainLoss(Throwable error) {
+        Throwable reason = closeReason;
+        return reason == null ? error : reason;
     }
 
     /** Records warnings, which the server sends before the statement's reply. */
@@ -85,10 +63,6 @@ final class PgSession {
         }
     }
 
-    SqlConnection connection() {
-        return connection;
-    }
-
     /**
      * Runs a statement that needs an open transaction. The client's transaction state can be wrong, so a table lock,
      * which the server rejects outside a transaction, is sent ahead in the same round trip.
@@ -97,18 +71,6 @@ final class PgSession {
         Future<?> open = connection.query(PostgresFence.stillOpen()).execute();
         Future<T> answer = statement.get();
         return reply(open.compose(isOpen -> answer));
-    }
-
-    /** Limits the wait for a reply. A timeout closes the connection, so that no other call gets the late reply. */
-    <T> Future<T> reply(Future<T> statement) {
-        return statement.timeout(replyMillis, TimeUnit.MILLISECONDS).recover(error -> {
-            if (error instanceof TimeoutException) {
-                sever();
-            }
-            lost |= PgErrors.isLost(error);
-            Throwable reason = closeReason;
-            return Future.failedFuture(lost && reason != null ? reason : error);
-        });
     }
 
     /**
@@ -146,7 +108,7 @@ final class PgSession {
 
     /** Rolls back the transaction. The client sends in order, so the rollback follows all pending statements. */
     <T> Future<T> rollback(Throwable failure) {
-        if (!begun || lost) {
+        if (!begun || isLost()) {
             return Future.failedFuture(failure);
         }
         return reply(connection.query("ROLLBACK").execute()).transform(rolledBack -> {
@@ -176,22 +138,5 @@ final class PgSession {
                     sever();
                     return Future.failedFuture(FenceErrors.ofDiscarded(failure));
                 });
-    }
-
-    /** Returns the connection. A lost one returns only after the pool has seen it close, so that it is not reused. */
-    private Future<Void> giveBack() {
-        if (!lost) {
-            return connection.close();
-        }
-        ended.future().onSuccess(nothing -> connection.close());
-        return Future.succeededFuture();
-    }
-
-    /**
-     * Closes the socket, because {@code close} would wait for pending replies and return the connection to the pool.
-     */
-    private void sever() {
-        lost = true;
-        ConnectionSocket.close(connection);
     }
 }

@@ -5,11 +5,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
-import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.postgresql.FenceCall;
-import io.reactivelock.fencing.postgresql.OperatorCalls;
-import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.vertx.VertxLease;
 import io.reactivelock.vertx.VertxLockClient;
@@ -17,15 +13,14 @@ import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Tuple;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A fencing guard on the Vert.x PostgreSQL client, which rejects writes with stale tokens. It shares tables, rules and
- * exceptions with the R2DBC guard. Thread-safe; needs no closing. Use one per database.
+ * A fencing guard on the Vert.x PostgreSQL or MySQL client, which rejects writes with stale tokens. It shares tables,
+ * rules and exceptions with the R2DBC guard. Thread-safe; needs no closing. Use one per database.
  *
  * <pre>{@code
  * PgConnectOptions database = PgConnectOptions.fromUri("postgresql://postgres:secret@localhost/postgres")
@@ -43,6 +38,9 @@ import java.util.function.Function;
  *
  * <p>Call {@link #advance} before you read: until then, the previous holder can still write.
  *
+ * <p>The methods describe PostgreSQL. On MySQL and MariaDB, parameters are {@code ?}, timeouts are rounded up to whole
+ * seconds, and a failed statement does not abort the transaction. {@code docs/vertx.md} lists all differences.
+ *
  * <p>Calls start at once and cannot be cancelled. Results arrive on the caller's context. Invalid arguments throw. A
  * rejected token fails with {@link StaleTokenException}, a guard failure with {@link FencingGuardException}. Errors of
  * your own work and SQL pass through. The guard waits {@link FencingGuardOptions#replyTimeout()} for a connection and
@@ -50,17 +48,13 @@ import java.util.function.Function;
  */
 public final class VertxFencingGuard {
     private final FencingGuardOptions options;
-    private final PostgresFence fence;
-    private final GuardObservation observation;
     private final VertxHolders leases;
-    private final PgCalls calls;
+    private final GuardedDatabase database;
 
-    private VertxFencingGuard(Pool pool, FencingGuardOptions options) {
-        this.options = options;
-        this.fence = PostgresFence.create(options);
-        this.observation = GuardObservation.of(options);
+    private VertxFencingGuard(Pool pool, FencingGuardOptions options, boolean isMySql) {
+        this.options = Objects.requireNonNull(options, "options");
         this.leases = new VertxHolders(options);
-        this.calls = new PgCalls(pool, options, observation);
+        this.database = isMySql ? new MySqlGuard(pool, options, leases) : new PgGuard(pool, options, leases);
     }
 
     /**
@@ -82,7 +76,19 @@ public final class VertxFencingGuard {
      * @return the guard
      */
     public static VertxFencingGuard create(Pool pool, FencingGuardOptions options) {
-        return new VertxFencingGuard(Objects.requireNonNull(pool, "pool"), Objects.requireNonNull(options, "options"));
+        return new VertxFencingGuard(Objects.requireNonNull(pool, "pool"), options, ClientInternals.isMySql(pool));
+    }
+
+    /**
+     * Creates a guard on MySQL or MariaDB, for a pool inside a wrapper such as a CDI proxy. {@link #create} cannot see
+     * the client behind a wrapper, and assumes PostgreSQL.
+     *
+     * @param pool the source of connections of the Vert.x MySQL client; the guard never closes it
+     * @param options the guard's timeouts and other settings
+     * @return the guard
+     */
+    public static VertxFencingGuard createForMySql(Pool pool, FencingGuardOptions options) {
+        return new VertxFencingGuard(Objects.requireNonNull(pool, "pool"), options, true);
     }
 
     /** {@return the options of this guard} */
@@ -98,8 +104,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the schema is up to date
      */
     public Future<Void> createSchema() {
-        FenceCall call = fence.createSchema();
-        return calls.own(call, connection -> connection.query(call.sql()).execute());
+        return database.createSchema();
     }
 
     /**
@@ -113,7 +118,7 @@ public final class VertxFencingGuard {
      * @return a future that completes if nothing is missing
      */
     public Future<Void> verifySchema() {
-        return calls.ask(fence.verifySchema());
+        return database.verifySchema();
     }
 
     /**
@@ -127,7 +132,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the table is protected
      */
     public Future<Void> enforce(String table, String resource) {
-        return calls.own(fence.enforce(table, resource));
+        return database.enforce(table, resource);
     }
 
     /**
@@ -137,7 +142,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the protection is removed
      */
     public Future<Void> lift(String table) {
-        return calls.own(fence.lift(table));
+        return database.lift(table);
     }
 
     /**
@@ -153,9 +158,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the advance is committed
      */
     public Future<Void> advance(String resource, FencingToken token) {
-        long since = observation.moment();
-        return calls.ownOfFence(fence.advance(resource, token))
-                .onSuccess(done -> observation.advanced(resource, token, since));
+        return database.advance(resource, token);
     }
 
     /**
@@ -166,7 +169,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when all advances are committed
      */
     public Future<Void> advance(Map<String, FencingToken> tokens) {
-        return calls.advance(fence.advance(tokens));
+        return database.advance(tokens);
     }
 
     /**
@@ -182,7 +185,7 @@ public final class VertxFencingGuard {
      * @return true if the fence rejects these tokens, or false if the resource has no fence
      */
     public Future<Boolean> fenceOff(String resource, long upTo) {
-        return calls.fenceOff(resource, upTo);
+        return database.fenceOff(resource, upTo);
     }
 
     /**
@@ -193,7 +196,7 @@ public final class VertxFencingGuard {
      * @return the highest accepted token and its holder, or empty if the resource has no fence
      */
     public Future<Optional<FencingToken>> highestToken(String resource) {
-        return calls.askText(OperatorCalls.highestToken(resource)).map(OperatorCalls::token);
+        return database.highestToken(resource);
     }
 
     /**
@@ -217,8 +220,7 @@ public final class VertxFencingGuard {
      */
     public Future<Void> check(SqlConnection connection, String resource, FencingToken token) {
         Objects.requireNonNull(connection, "connection");
-        FenceCall check = fence.check(resource, token);
-        return calls.check(connection, leases.holderOf(List.of(token)), check);
+        return database.check(connection, resource, token);
     }
 
     /**
@@ -231,8 +233,7 @@ public final class VertxFencingGuard {
      */
     public Future<Void> check(SqlConnection connection, Map<String, FencingToken> tokens) {
         Objects.requireNonNull(connection, "connection");
-        FenceCall check = fence.check(tokens);
-        return calls.check(connection, leases.holderOf(tokens.values()), check);
+        return database.check(connection, tokens);
     }
 
     /**
@@ -257,9 +258,7 @@ public final class VertxFencingGuard {
     public <T> Future<T> write(
             String resource, FencingToken token, Function<? super SqlConnection, ? extends Future<T>> work) {
         Objects.requireNonNull(work, "work");
-        FenceCall check = fence.check(resource, token);
-        return calls.inTransaction(
-                fence.write(resource, token), leases.holderOf(List.of(token)), check, checked -> work);
+        return database.write(resource, token, work);
     }
 
     /**
@@ -283,14 +282,7 @@ public final class VertxFencingGuard {
             String operation,
             Function<? super SqlConnection, ? extends Future<T>> work) {
         Objects.requireNonNull(work, "work");
-        FenceCall check = fence.checkOnce(resource, token, operation);
-        return calls.<T>inTransaction(
-                        check.what(),
-                        leases.holderOf(List.of(token)),
-                        check,
-                        checked ->
-                                checked.iterator().next().getBoolean(0) ? work : connection -> Future.succeededFuture())
-                .map(Optional::ofNullable);
+        return database.writeOnce(resource, token, operation, work);
     }
 
     /**
@@ -309,7 +301,7 @@ public final class VertxFencingGuard {
      * @return the number of rows written
      */
     public Future<Long> update(String resource, FencingToken token, String sql, Tuple parameters) {
-        return calls.written(sql, parameters, fence.update(resource, token, sql), () -> fence.confirm(resource, token));
+        return database.update(resource, token, sql, parameters);
     }
 
     /**
@@ -321,7 +313,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the columns exist
      */
     public Future<Void> fenceRows(RowFence rows) {
-        return calls.own(fence.fenceRows(rows));
+        return database.fenceRows(rows);
     }
 
     /**
@@ -334,9 +326,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the advance is committed
      */
     public Future<Void> advance(RowFence rows, String key, FencingToken token) {
-        long since = observation.moment();
-        return calls.own(fence.advance(rows, key, token))
-                .onSuccess(done -> observation.advanced(rows.prefix() + key, token, since));
+        return database.advance(rows, key, token);
     }
 
     /**
@@ -353,8 +343,7 @@ public final class VertxFencingGuard {
      * @return the number of rows written, which is 0 if the key has no row
      */
     public Future<Long> update(RowFence rows, String key, FencingToken token, String sql, Tuple parameters) {
-        return calls.written(
-                sql, parameters, fence.update(rows, key, token, sql), () -> fence.confirm(rows, key, token));
+        return database.update(rows, key, token, sql, parameters);
     }
 
     /**

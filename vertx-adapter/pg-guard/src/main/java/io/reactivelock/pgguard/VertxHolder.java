@@ -1,11 +1,13 @@
 package io.reactivelock.pgguard;
 
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.HolderSilence;
 import io.reactivelock.vertx.VertxLease;
 import io.vertx.core.Vertx;
 import io.vertx.sqlclient.SqlConnection;
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,11 @@ final class VertxHolder {
     /** Returns the check with the idle limit that the lease allows. */
     FenceCall limited(FenceCall check) {
         return silence == null ? check : silence.in(check);
+    }
+
+    /** Returns the time after which a later holder may end this holder's idle transaction on MySQL. */
+    Duration limit(FencingGuardOptions options) {
+        return silence == null ? options.idleInTransactionTimeout() : silence.limit();
     }
 
     /**

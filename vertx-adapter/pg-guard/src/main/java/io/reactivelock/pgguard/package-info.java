@@ -1,6 +1,6 @@
 /**
- * The fencing guard on the Vert.x PostgreSQL client: {@link io.reactivelock.pgguard.VertxFencingGuard}. It shares
- * tables, rules and exceptions with the guard in {@code io.reactivelock.fencing.r2dbc}, and does not need R2DBC.
+ * The fencing guard on the Vert.x PostgreSQL or MySQL client: {@link io.reactivelock.pgguard.VertxFencingGuard}. It
+ * shares tables, rules and exceptions with the guard in {@code io.reactivelock.fencing.r2dbc}, and does not need R2DBC.
  */
 @NullMarked
 package io.reactivelock.pgguard;

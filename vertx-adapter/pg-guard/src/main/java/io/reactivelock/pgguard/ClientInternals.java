@@ -1,0 +1,59 @@
+package io.reactivelock.pgguard;
+
+import io.vertx.core.net.NetSocket;
+import io.vertx.sqlclient.Pool;
+import io.vertx.sqlclient.SqlConnection;
+import io.vertx.sqlclient.internal.SqlConnectionInternal;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.reflect.Method;
+import java.util.Optional;
+
+/**
+ * Facts and actions for which the SQL client has no public method. Reflection is needed because Vert.x 5.1 moved the
+ * classes, but kept their method names.
+ */
+final class ClientInternals {
+    private static final Logger LOG = System.getLogger(ClientInternals.class.getName());
+
+    private ClientInternals() {}
+
+    /** Tells whether the pool shows the MySQL driver. Needs neither client on the class path. */
+    static boolean isMySql(Pool pool) {
+        try {
+            Object driver = pool.getClass().getMethod("driver").invoke(pool);
+            return driver != null && driver.getClass().getName().startsWith("io.vertx.mysqlclient.");
+        } catch (ReflectiveOperationException hidden) { // a wrapper, or a package that its module does not export
+            return false;
+        }
+    }
+
+    /** Returns an object that stays the same for each borrower of one session, if the client shows it. */
+    static Optional<Object> session(SqlConnection connection) {
+        try {
+            return Optional.of(bare(connection));
+        } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Closes the socket behind a pooled connection. {@code close} would wait for replies, and return it to its pool.
+     */
+    static void closeSocket(SqlConnection connection) {
+        try {
+            Object bare = bare(connection);
+            ((NetSocket) bare.getClass().getMethod("socket").invoke(bare)).close();
+        } catch (ReflectiveOperationException | IllegalArgumentException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "Could not close an unusable database connection. The pool has lost one connection",
+                    e);
+        }
+    }
+
+    private static Object bare(SqlConnection connection) throws ReflectiveOperationException {
+        Method unwrap = SqlConnectionInternal.class.getMethod("unwrap");
+        return unwrap.getReturnType().getMethod("unwrap").invoke(unwrap.invoke(connection));
+    }
+}
