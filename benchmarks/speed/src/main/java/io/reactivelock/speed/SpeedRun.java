@@ -15,6 +15,7 @@ import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.speed.harness.SpeedPlan;
 import io.reactivelock.speed.hotkey.HotKeyQuestion;
+import io.reactivelock.speed.mysql.MySqlQuestion;
 import io.reactivelock.speed.permits.PermitsQuestion;
 import io.reactivelock.speed.renewal.RenewalQuestion;
 import io.reactivelock.speed.spring.SpringQuestion;
@@ -74,7 +75,9 @@ final class SpeedRun implements Callable<Integer> {
             new EtcdQuestion(),
             new ZooKeeperQuestion(),
             new SpringQuestion(),
-            new DatabaseQuestion());
+            new DatabaseQuestion(),
+            MySqlQuestion.mySql(),
+            MySqlQuestion.mariaDb());
 
     private final PrintStream out;
     private final PrintStream err;

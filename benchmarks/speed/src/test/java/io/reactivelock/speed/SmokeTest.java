@@ -18,15 +18,18 @@ import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.QuestionResult.Figure;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.SpeedPlan;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.hotkey.ManyClients;
+import io.reactivelock.speed.mysql.MySqlQuestion;
 import io.reactivelock.speed.renewal.RenewalQuestion;
 import io.reactivelock.speed.spring.LockForm;
 import io.reactivelock.speed.spring.LockFormCycle;
 import io.reactivelock.speed.subject.Subject;
 import io.reactivelock.testservers.EtcdServer;
+import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.nio.file.Path;
@@ -119,6 +122,21 @@ class SmokeTest {
         assertThat(ask(question).values()).containsOnlyKeys(question.keys());
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void mySqlAndMariaDbMeasureTheirKeysAndCountStatements(MySqlFlavour flavour) {
+        flavour.missingExecutable().ifPresent(Assumptions::abort);
+
+        QuestionResult answer = ask(flavour == MySqlFlavour.MYSQL ? MySqlQuestion.mySql() : MySqlQuestion.mariaDb());
+
+        assertThat(answer.values()).hasSize(12);
+        assertThat(answer.figures())
+                .contains(new Figure("write", "statements", "unfenced", 1))
+                .filteredOn(figure -> figure.metric().equals("free cycle"))
+                .hasSize(3)
+                .allSatisfy(statements -> assertThat(statements.value()).isGreaterThanOrEqualTo(2));
+    }
+
     @Test
     void delayedWritesPassTheProxy() {
         QuestionResult answer = ask(new FencedQuestion());
@@ -167,7 +185,9 @@ class SmokeTest {
         runHere(server.uri(), benchmark::open, benchmark::inFlight1, benchmark::close);
     }
 
-    /** What JMH does in a JVM of its own, which takes seconds to start. Each operation fails if it does not do its work. */
+    /**
+     * What JMH does in a JVM of its own, which takes seconds to start. Each operation fails if it does not do its work.
+     */
     private static void runHere(String address, Runnable open, Runnable operation, Runnable close) {
         System.setProperty(Jmh.SERVER, address);
         open.run();
@@ -208,7 +228,9 @@ class SmokeTest {
         return question.answer(bench(tiny(1)));
     }
 
-    /** Measures only the subjects that the ratios need. No lease expires during the test: one that ends was released. */
+    /**
+     * Measures only the subjects that the ratios need. No lease expires during the test: one that ends was released.
+     */
     private static SpeedPlan tiny(int rounds) {
         return new SpeedPlan(
                 "tiny",

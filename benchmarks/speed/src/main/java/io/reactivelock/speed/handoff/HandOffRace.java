@@ -3,6 +3,7 @@ package io.reactivelock.speed.handoff;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Ratios;
 import io.reactivelock.speed.subject.MeasuredLock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -36,10 +37,27 @@ public final class HandOffRace {
      */
     public static <S extends Enum<S>> HandOffRace run(
             Bench bench, List<S> subjects, Function<S, MeasuredLock> client, int handOffs) {
+        return run(bench, subjects, client, handOffs, Duration.ZERO);
+    }
+
+    /**
+     * Times hand-offs after holds of different lengths. A fixed hold would always end at the same moment of a polling
+     * waiter's pause.
+     *
+     * @param bench the environment of the run
+     * @param subjects the subjects
+     * @param client opens one client of a subject
+     * @param handOffs how many hand-offs of each subject are timed in a round
+     * @param spread the difference between the shortest and the longest hold
+     * @param <S> the type of the subjects
+     * @return the latencies
+     */
+    public static <S extends Enum<S>> HandOffRace run(
+            Bench bench, List<S> subjects, Function<S, MeasuredLock> client, int handOffs, Duration spread) {
         Map<Enum<?>, HandOffs> all = new LinkedHashMap<>();
         try {
-            subjects.forEach(
-                    subject -> all.put(subject, new HandOffs("handed:" + subject, () -> client.apply(subject))));
+            subjects.forEach(subject ->
+                    all.put(subject, new HandOffs("handed:" + subject, () -> client.apply(subject), spread)));
             HandOffRace race = new HandOffRace();
             race.time(bench, all, Math.max(1, handOffs / TURNS));
             return race;

@@ -21,10 +21,15 @@ public final class HandOffs implements AutoCloseable {
 
     private static final long HIGHEST_NANOS = Duration.ofMinutes(2).toNanos();
 
+    /** Multiples of this step cover the range from 0 to 1 evenly, however few of them are taken. */
+    private static final double GOLDEN_RATIO = 0.6180339887498949;
+
     private final Histogram nanos = new Histogram(HIGHEST_NANOS, 3);
     private final String name;
     private final MeasuredLock first;
     private final MeasuredLock second;
+    private final Duration spread;
+    private long handed;
 
     /**
      * Opens the two clients.
@@ -33,7 +38,13 @@ public final class HandOffs implements AutoCloseable {
      * @param client opens one client
      */
     public HandOffs(String name, Supplier<MeasuredLock> client) {
+        this(name, client, Duration.ZERO);
+    }
+
+    /** Holds the lock up to {@code spread} longer, so that releases fall on all moments between two polls. */
+    HandOffs(String name, Supplier<MeasuredLock> client, Duration spread) {
         this.name = name;
+        this.spread = spread;
         this.first = client.get();
         this.second = client.get();
     }
@@ -60,7 +71,8 @@ public final class HandOffs implements AutoCloseable {
         CompletableFuture<HeldLock> waiting = next.acquire(name)
                 .doOnNext(got -> granted.complete(System.nanoTime()))
                 .toFuture();
-        Mono.delay(AT_REST).block();
+        Mono.delay(AT_REST.plusNanos((long) (spread.toNanos() * (handed++ * GOLDEN_RATIO % 1))))
+                .block();
         long released = System.nanoTime();
         held.release().block();
         HeldLock got = waiting.join();

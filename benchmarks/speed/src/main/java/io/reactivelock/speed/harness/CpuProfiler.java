@@ -62,7 +62,7 @@ public final class CpuProfiler implements InternalProfiler {
 
     private static OptionalDouble server() {
         String server = Jmh.server();
-        if (server.startsWith("r2dbc:")) {
+        if (server.startsWith("r2dbc:postgres")) {
             return OptionalDouble.of(PostgresStats.cpuSeconds(server));
         }
         return server.startsWith("redis:") ? OptionalDouble.of(RedisStats.cpuSeconds(server)) : OptionalDouble.empty();

@@ -135,6 +135,74 @@ public enum Key {
             "Fenced write to PostgreSQL: p50 latency with the lock in PostgreSQL relative to the lock in Redis",
             Goal.STATED,
             0),
+    MYSQL_FREE1_VS_SHEDLOCK(
+            "Uncontended lock in MySQL, 1 in flight: throughput relative to ShedLock", Goal.AT_LEAST, 1),
+    MYSQL_FREE8_VS_SHEDLOCK(
+            "Uncontended lock in MySQL, 8 in flight: throughput relative to ShedLock", Goal.AT_LEAST, 1),
+    MYSQL_FREE1_VS_SPRING(
+            "Uncontended lock in MySQL, 1 in flight: throughput relative to Spring Integration", Goal.AT_LEAST, 1),
+    MYSQL_FREE8_VS_SPRING(
+            "Uncontended lock in MySQL, 8 in flight: throughput relative to Spring Integration", Goal.AT_LEAST, 1),
+    MYSQL_HANDOFF_VS_SHEDLOCK(
+            "Hand-off in MySQL: p50 latency relative to ShedLock, retried every 100 ms", Goal.AT_MOST, 0.1),
+    MYSQL_HANDOFF_VS_SPRING(
+            "Hand-off in MySQL: p50 latency relative to Spring Integration, which polls every 100 ms",
+            Goal.AT_MOST,
+            0.1),
+    MYSQL_HANDOFF_VS_EAGER_SHEDLOCK(
+            "Hand-off in MySQL: p50 latency relative to ShedLock, retried every 10 ms", Goal.STATED, 0),
+    MYSQL_HANDOFF_VS_EAGER_SPRING(
+            "Hand-off in MySQL: p50 latency relative to Spring Integration, polling every 10 ms", Goal.STATED, 0),
+    MYSQL_LOCKING1_VS_PLAIN(
+            "Write to MySQL, locking check, 1 connection: throughput relative to an unfenced write",
+            Goal.AT_LEAST,
+            0.75),
+    MYSQL_LOCKING8_VS_PLAIN(
+            "Write to MySQL, locking check, 8 connections: throughput relative to an unfenced write",
+            Goal.AT_LEAST,
+            0.75),
+    MYSQL_WRITING1_VS_PLAIN(
+            "Write to MySQL, writing check, 1 connection: throughput relative to an unfenced write",
+            Goal.AT_LEAST,
+            0.75),
+    MYSQL_WRITING8_VS_PLAIN(
+            "Write to MySQL, writing check, 8 connections: throughput relative to an unfenced write",
+            Goal.AT_LEAST,
+            0.75),
+    MARIADB_FREE1_VS_SHEDLOCK(
+            "Uncontended lock in MariaDB, 1 in flight: throughput relative to ShedLock", Goal.AT_LEAST, 1),
+    MARIADB_FREE8_VS_SHEDLOCK(
+            "Uncontended lock in MariaDB, 8 in flight: throughput relative to ShedLock", Goal.AT_LEAST, 1),
+    MARIADB_FREE1_VS_SPRING(
+            "Uncontended lock in MariaDB, 1 in flight: throughput relative to Spring Integration", Goal.AT_LEAST, 1),
+    MARIADB_FREE8_VS_SPRING(
+            "Uncontended lock in MariaDB, 8 in flight: throughput relative to Spring Integration", Goal.AT_LEAST, 1),
+    MARIADB_HANDOFF_VS_SHEDLOCK(
+            "Hand-off in MariaDB: p50 latency relative to ShedLock, retried every 100 ms", Goal.AT_MOST, 0.1),
+    MARIADB_HANDOFF_VS_SPRING(
+            "Hand-off in MariaDB: p50 latency relative to Spring Integration, which polls every 100 ms",
+            Goal.AT_MOST,
+            0.1),
+    MARIADB_HANDOFF_VS_EAGER_SHEDLOCK(
+            "Hand-off in MariaDB: p50 latency relative to ShedLock, retried every 10 ms", Goal.STATED, 0),
+    MARIADB_HANDOFF_VS_EAGER_SPRING(
+            "Hand-off in MariaDB: p50 latency relative to Spring Integration, polling every 10 ms", Goal.STATED, 0),
+    MARIADB_LOCKING1_VS_PLAIN(
+            "Write to MariaDB, locking check, 1 connection: throughput relative to an unfenced write",
+            Goal.AT_LEAST,
+            0.75),
+    MARIADB_LOCKING8_VS_PLAIN(
+            "Write to MariaDB, locking check, 8 connections: throughput relative to an unfenced write",
+            Goal.AT_LEAST,
+            0.75),
+    MARIADB_WRITING1_VS_PLAIN(
+            "Write to MariaDB, writing check, 1 connection: throughput relative to an unfenced write",
+            Goal.AT_LEAST,
+            0.75),
+    MARIADB_WRITING8_VS_PLAIN(
+            "Write to MariaDB, writing check, 8 connections: throughput relative to an unfenced write",
+            Goal.AT_LEAST,
+            0.75),
     BYTES_PER_CYCLE("Uncontended lock, 1 in flight: bytes allocated per cycle", Goal.AT_MOST, 4_500),
     BYTES_PER_CYCLE_REDISSON("Uncontended lock, 1 in flight: bytes allocated per cycle by Redisson", Goal.STATED, 0),
     BYTES_PER_CYCLE_64("Uncontended lock, 64 in flight: bytes allocated per cycle", Goal.AT_MOST, 2_800),

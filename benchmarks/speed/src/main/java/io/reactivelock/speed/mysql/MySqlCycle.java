@@ -1,0 +1,68 @@
+package io.reactivelock.speed.mysql;
+
+import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.LockNames;
+import io.reactivelock.speed.subject.MeasuredLock;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OperationsPerInvocation;
+import org.openjdk.jmh.annotations.Param;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.Setup;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
+import reactor.core.publisher.Flux;
+
+/**
+ * A benchmark that acquires and releases uncontended locks, each on another name. One operation is one cycle.
+ *
+ * <p>Run with {@code benchmarks/speed/run --only mysql} or {@code --only mariadb}.
+ */
+@State(Scope.Benchmark)
+@BenchmarkMode(Mode.Throughput)
+public class MySqlCycle {
+    private static final int FEW = 128;
+    private static final int MANY = 512;
+    private static final int NAMES = 1_024;
+
+    private final LockNames names = new LockNames(NAMES);
+
+    /** The lock implementation to measure. */
+    @Param
+    @SuppressWarnings("NullAway.Init") // JMH sets it
+    public MySqlLock lock;
+
+    @SuppressWarnings("NullAway.Init") // opened before the first invocation
+    private MeasuredLock client;
+
+    /** Opens the connections. The tables must exist. */
+    @Setup
+    public void open() {
+        client = lock.open(Jmh.server());
+    }
+
+    /** Closes the connections. */
+    @TearDown
+    public void close() {
+        client.close();
+    }
+
+    /** Runs one cycle at a time. */
+    @Benchmark
+    @OperationsPerInvocation(FEW)
+    public void inFlight1() {
+        run(FEW, 1);
+    }
+
+    /** Runs one concurrent cycle per connection. */
+    @Benchmark
+    @OperationsPerInvocation(MANY)
+    public void inFlight8() {
+        run(MANY, Database.CONNECTIONS);
+    }
+
+    private void run(int count, int inFlight) {
+        Flux.range(0, count).flatMap(i -> client.cycle(names.of(i)), inFlight).blockLast();
+    }
+}

@@ -1,0 +1,168 @@
+package io.reactivelock.speed.mysql;
+
+import static io.reactivelock.speed.mysql.MySqlLock.EAGER_SHEDLOCK;
+import static io.reactivelock.speed.mysql.MySqlLock.EAGER_SPRING_INTEGRATION;
+import static io.reactivelock.speed.mysql.MySqlLock.REACTIVE_LOCK;
+import static io.reactivelock.speed.mysql.MySqlLock.SHEDLOCK;
+import static io.reactivelock.speed.mysql.MySqlLock.SPRING_INTEGRATION;
+import static io.reactivelock.speed.mysql.MySqlWriteForm.LOCKING;
+import static io.reactivelock.speed.mysql.MySqlWriteForm.PLAIN;
+import static io.reactivelock.speed.mysql.MySqlWriteForm.WRITING;
+
+import io.reactivelock.speed.handoff.HandOffRace;
+import io.reactivelock.speed.harness.Bench;
+import io.reactivelock.speed.harness.BenchmarkException;
+import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.Key;
+import io.reactivelock.speed.harness.Question;
+import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.Workload;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.MySqlServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The question that runs {@link MySqlCycle}, {@link HandOffRace} and {@link MySqlWrite} on its own MySQL or MariaDB
+ * server. The names of its keys start with the name of the flavour.
+ */
+public final class MySqlQuestion implements Question {
+    /** The share of the plan's hand-offs. It is low because a hold and a poll take up to 100 ms each. */
+    private static final int HAND_OFF_DIVISOR = 50;
+
+    /** The time for which a waiter's statements are counted, in turns of the plan. */
+    private static final int WAITED_TURNS = 10;
+
+    private final MySqlFlavour flavour;
+    private final String product;
+
+    private MySqlQuestion(MySqlFlavour flavour, String product) {
+        this.flavour = flavour;
+        this.product = product;
+    }
+
+    /** Returns the question for MySQL. */
+    public static Question mySql() {
+        return new MySqlQuestion(MySqlFlavour.MYSQL, "MySQL");
+    }
+
+    /** Returns the question for MariaDB. */
+    public static Question mariaDb() {
+        return new MySqlQuestion(MySqlFlavour.MARIADB, "MariaDB");
+    }
+
+    @Override
+    public String name() {
+        return product.toLowerCase(Locale.ROOT);
+    }
+
+    @Override
+    public String title() {
+        return "Locks and fenced writes in " + product;
+    }
+
+    @Override
+    public Set<Key> keys() {
+        return Arrays.stream(Key.values())
+                .filter(key -> key.name().startsWith(flavour.name() + "_"))
+                .collect(Collectors.toSet());
+    }
+
+    private Key key(String name) {
+        return Key.valueOf(flavour.name() + "_" + name);
+    }
+
+    @Override
+    public boolean isQuick() {
+        return false;
+    }
+
+    @Override
+    public QuestionResult answer(Bench all) {
+        flavour.missingExecutable().ifPresent(reason -> {
+            throw new BenchmarkException("Cannot run the " + product + " benchmark: " + reason + ".");
+        });
+        Bench bench = inOwnFolder(all);
+        try (MySqlServer server = MySqlServer.start(flavour)) {
+            String url = server.newDatabase().r2dbcMariadbUrl();
+            QuestionResult.Builder answer = new QuestionResult.Builder(this);
+            try (Database database = new Database(url)) {
+                MySqlLock.createTables(database, url);
+                MySqlWriteForm.createTables(database, url);
+                Statements statements = new Statements(database, url);
+                cycles(bench, statements, answer);
+                handOffs(bench, statements, answer);
+                writes(bench, statements, answer);
+            }
+            return answer.note("The server is " + server.description() + ". It does not wait for its disk.")
+                    .note("A waiter of ShedLock or Spring Integration retries every 100 ms unless noted.")
+                    .note("The server counts the statements. Each is one round trip, also a `CALL`.")
+                    .build();
+        }
+    }
+
+    /** Both flavours run the same JMH classes, whose files would replace each other. */
+    private Bench inOwnFolder(Bench bench) {
+        try {
+            return new Bench(
+                    bench.plan(),
+                    bench.redis(),
+                    Files.createDirectories(bench.results().resolve(name())),
+                    bench.progress());
+        } catch (IOException e) {
+            throw new BenchmarkException("Cannot create a folder in " + bench.results() + ": " + e, e);
+        }
+    }
+
+    private void cycles(Bench bench, Statements statements, QuestionResult.Builder answer) {
+        List<MySqlLock> locks = List.of(REACTIVE_LOCK, SHEDLOCK, SPRING_INTEGRATION);
+        Workload one = new Workload("inFlight1", statements.url(), locks, 1);
+        Workload eight = new Workload("inFlight8", statements.url(), locks, 3);
+        Map<Workload, Scores> measured = Jmh.run(bench, MySqlCycle.class, "lock", one, eight);
+        for (int inFlight : List.of(1, Database.CONNECTIONS)) {
+            Scores scores = (inFlight == 1 ? one : eight).in(measured);
+            locks.forEach(lock -> answer.figure(inFlight + " in flight", "cycles/s", lock.title(), scores.of(lock)));
+            answer.value(key("FREE" + inFlight + "_VS_SHEDLOCK"), scores.ratio(REACTIVE_LOCK, SHEDLOCK))
+                    .value(key("FREE" + inFlight + "_VS_SPRING"), scores.ratio(REACTIVE_LOCK, SPRING_INTEGRATION));
+        }
+        locks.forEach(lock -> answer.figure("free cycle", "statements", lock.title(), statements.perCycle(lock)));
+    }
+
+    private void handOffs(Bench bench, Statements statements, QuestionResult.Builder answer) {
+        List<MySqlLock> locks = List.of(MySqlLock.values());
+        int count = bench.plan().handOffs() / HAND_OFF_DIVISOR;
+        HandOffRace race = HandOffRace.run(bench, locks, lock -> lock.open(statements.url()), count, MySqlLock.PAUSE);
+        Duration waited = bench.plan().turn().multipliedBy(WAITED_TURNS);
+        for (MySqlLock lock : locks) {
+            answer.figure("hand-off, p50", "microseconds", lock.title(), race.micros(lock, 50))
+                    .figure("one waiter", "statements/s", lock.title(), statements.perSecondOfWaiting(lock, waited));
+        }
+        answer.value(key("HANDOFF_VS_SHEDLOCK"), race.ratio(REACTIVE_LOCK, SHEDLOCK, 50))
+                .value(key("HANDOFF_VS_SPRING"), race.ratio(REACTIVE_LOCK, SPRING_INTEGRATION, 50))
+                .value(key("HANDOFF_VS_EAGER_SHEDLOCK"), race.ratio(REACTIVE_LOCK, EAGER_SHEDLOCK, 50))
+                .value(key("HANDOFF_VS_EAGER_SPRING"), race.ratio(REACTIVE_LOCK, EAGER_SPRING_INTEGRATION, 50));
+    }
+
+    private void writes(Bench bench, Statements statements, QuestionResult.Builder answer) {
+        List<MySqlWriteForm> forms = List.of(MySqlWriteForm.values());
+        Workload one = new Workload("connections1", statements.url(), forms, 1);
+        Workload eight = new Workload("connections8", statements.url(), forms, 3);
+        Map<Workload, Scores> measured = Jmh.run(bench, MySqlWrite.class, "form", one, eight);
+        for (int inFlight : List.of(1, Database.CONNECTIONS)) {
+            Scores scores = (inFlight == 1 ? one : eight).in(measured);
+            String metric = "write, " + inFlight + " in flight";
+            forms.forEach(form -> answer.figure(metric, "writes/s", form.title(), scores.of(form)));
+            answer.value(key("LOCKING" + inFlight + "_VS_PLAIN"), scores.ratio(LOCKING, PLAIN))
+                    .value(key("WRITING" + inFlight + "_VS_PLAIN"), scores.ratio(WRITING, PLAIN));
+        }
+        forms.forEach(form -> answer.figure("write", "statements", form.title(), statements.perWrite(form)));
+    }
+}
