@@ -57,6 +57,24 @@
       <artifactId>fencing-guard-redis</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-mysql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard-mysql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.asyncer</groupId>
+      <artifactId>r2dbc-mysql</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb</groupId>
+      <artifactId>r2dbc-mariadb</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <groupId>io.r2dbc</groupId>
       <artifactId>r2dbc-pool</artifactId>
     </dependency>
@@ -78,6 +96,11 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -9,9 +9,11 @@ import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.mysql.MySqlFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.redis.RedisFencingGuard;
 import io.reactivelock.mongodb.MongoLockBackend;
+import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -35,12 +37,14 @@ final class Drivers {
             case "redis", "rediss", "redis-sentinel", "rediss-sentinel" -> Redis.backend(address, prefix);
             case "redis-cluster", "rediss-cluster" -> Cluster.backend(address, prefix);
             case "postgresql", "postgres" -> Postgres.backend(withoutPrefix(address, prefix));
+            case "mysql", "mariadb" -> MySql.backend(withoutPrefix(address, prefix));
             case "etcd", "etcds" -> Etcd.backend(address, prefix);
             case "zookeeper" -> ZooKeeper.backend(withoutPrefix(address, prefix));
             case "mongodb", "mongodb+srv" -> Mongo.backend(withoutPrefix(address, prefix));
             default ->
                 throw Failure.usage("the store must be redis://, redis-sentinel://, redis-cluster://, postgresql://,"
-                        + " etcd://, zookeeper:// or mongodb://, but was " + address.scheme() + "://");
+                        + " mysql://, mariadb://, etcd://, zookeeper:// or mongodb://, but was " + address.scheme()
+                        + "://");
         };
     }
 
@@ -49,9 +53,10 @@ final class Drivers {
             case "redis", "rediss", "redis-sentinel", "rediss-sentinel" -> Redis.guard(address);
             case "redis-cluster", "rediss-cluster" -> Cluster.guard(address);
             case "postgresql", "postgres" -> Postgres.guard(address);
+            case "mysql", "mariadb" -> MySql.guard(address);
             default ->
-                throw Failure.usage("the fence must be postgresql://, redis://, redis-sentinel:// or redis-cluster://,"
-                        + " but was " + address.scheme() + "://");
+                throw Failure.usage("the fence must be postgresql://, mysql://, mariadb://, redis://, redis-sentinel://"
+                        + " or redis-cluster://, but was " + address.scheme() + "://");
         };
     }
 
@@ -119,7 +124,7 @@ final class Drivers {
 
     private static final class Postgres {
         static Opened<LockBackend> backend(Address address) {
-            ConnectionPool pool = pool(address);
+            ConnectionPool pool = Pools.open("postgresql", address);
             PostgresLockBackend backend = PostgresLockBackend.create(pool);
             return new Opened<>(
                     backend,
@@ -128,17 +133,45 @@ final class Drivers {
         }
 
         static Opened<FencingGuard> guard(Address address) {
-            ConnectionPool pool = pool(address);
+            ConnectionPool pool = Pools.open("postgresql", address);
             R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
+            return new Opened<>(guard, Mono.defer(guard::createSchema), Mono.defer(pool::disposeLater));
+        }
+    }
+
+    /** Each scheme has its own driver, which takes the options that the users of that server know. */
+    private static final class MySql {
+        static Opened<LockBackend> backend(Address address) {
+            ConnectionPool pool = pool(address);
+            MySqlLockBackend backend = MySqlLockBackend.create(pool);
+            return new Opened<>(
+                    backend,
+                    Mono.defer(backend::createSchema),
+                    Mono.defer(backend::close).then(Mono.defer(pool::disposeLater)));
+        }
+
+        static Opened<FencingGuard> guard(Address address) {
+            ConnectionPool pool = pool(address);
+            R2dbcFencingGuard guard = MySqlFencingGuard.create(pool);
             return new Opened<>(guard, Mono.defer(guard::createSchema), Mono.defer(pool::disposeLater));
         }
 
         private static ConnectionPool pool(Address address) {
-            if (address.user().isEmpty()) {
-                throw Failure.usage("a PostgreSQL URL must name its user, as in postgresql://USER@HOST/DATABASE");
+            if (address.path().length() < 2) {
+                throw Failure.usage(
+                        "the URL must name its database, as in " + address.scheme() + "://USER@HOST/DATABASE");
             }
-            String url = "r2dbc:postgresql"
-                    + address.url().substring(address.scheme().length());
+            return Pools.open(address.scheme(), address);
+        }
+    }
+
+    private static final class Pools {
+        static ConnectionPool open(String driver, Address address) {
+            if (address.user().isEmpty()) {
+                throw Failure.usage("the URL must name its user, as in " + driver + "://USER@HOST/DATABASE");
+            }
+            String url =
+                    "r2dbc:" + driver + address.url().substring(address.scheme().length());
             return new ConnectionPool(ConnectionPoolConfiguration.builder(ConnectionFactories.get(url))
                     .initialSize(0)
                     .maxSize(4)

@@ -2,7 +2,7 @@ package io.reactivelock.command;
 
 import java.util.List;
 
-/** Creates the tables of PostgreSQL. No other command does, so that a job's user needs no right to change a schema. */
+/** Creates the tables of a database. No other command does, so that a job's user needs no right to change a schema. */
 final class InitCommand implements Command {
     @Override
     public String name() {
@@ -16,7 +16,7 @@ final class InitCommand implements Command {
 
     @Override
     public String summary() {
-        return "creates or upgrades the tables in PostgreSQL, and checks that the store replies";
+        return "creates or upgrades the tables in an SQL database, and checks that the store replies";
     }
 
     @Override

@@ -51,6 +51,8 @@ class CommandLineTest {
             init --store @/no/such/file                   | names a file that cannot be read
             init --store ftp://h                          | but was ftp://
             init --store postgresql://h/shop              | must name its user
+            init --store mariadb://h/shop                 | as in mariadb://USER@HOST/DATABASE
+            init --store mysql://me@h/                    | must name its database
             init --store zookeeper://h --prefix p         | only Redis and etcd have a key prefix
             """)
     @DisplayName("ends with 64 and the rule for a wrong call")

@@ -12,6 +12,9 @@ import io.reactivelock.testservers.EtcdExtension;
 import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.MongoExtension;
 import io.reactivelock.testservers.MongoServer;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisCluster;
 import io.reactivelock.testservers.RedisSentinel;
@@ -25,6 +28,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +37,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux lets rlock find every process")
@@ -98,6 +104,39 @@ class StoresTest {
     @ExtendWith(MongoExtension.class)
     void mongoDb() throws IOException {
         excludesOn(MongoServer.shared().connectionString(), "");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @DisplayName("O4: creates the tables of MySQL and MariaDB, excludes there, and fences a revoked job off")
+    void mySql(MySqlFlavour flavour) throws IOException {
+        flavour.missing().ifPresent(Assumptions::abort);
+        MySqlDatabase database = MySqlServer.shared(flavour).newDatabase();
+        String url = (flavour == MySqlFlavour.MYSQL ? database.r2dbcMysqlUrl() : database.r2dbcMariadbUrl())
+                .replaceFirst("r2dbc:(.*)\\?.*", "$1");
+        Map<String, String> variables = Map.of("RLOCK_STORE", url, "RLOCK_FENCE", url);
+        Call early = Call.main(variables, scene.run("true"));
+        assertThat(early.code()).isEqualTo(69);
+        assertThat(early.err()).contains("rlock init");
+        Call init = Call.main(variables, List.of("init"));
+        assertThat(init.code()).as(init.err()).isZero();
+
+        Started job = rlock(variables, scene.run("echo $LOCK_TOKEN >token; " + OBEDIENT, "--lease", "1h"));
+        scene.awaitStart();
+        assertThat(Call.main(variables, scene.run("true", "-n")).code()).isEqualTo(75);
+        Call list = Call.main(variables, List.of("ls"));
+        assertThat(list.code()).as(list.err()).isZero();
+        assertThat(list.out()).contains(scene.name);
+        Call revoke = Call.main(variables, List.of("revoke", "--yes", "--reason", "a test", scene.name));
+        assertThat(revoke.code()).as(revoke.err()).isZero();
+
+        Opened<FencingGuard> guard = Drivers.guard(Address.parse(url, "the test"));
+        assertThat(guard.value().highestToken(scene.name).block(PATIENCE).value())
+                .isGreaterThan(Long.parseLong(scene.lines("token").get(0)));
+        guard.close().block(PATIENCE);
+        scene.stop();
+        assertThat(job.code()).isEqualTo(76);
+        assertThat(Call.main(variables, scene.run("true", "-n")).code()).isZero();
     }
 
     @Test
