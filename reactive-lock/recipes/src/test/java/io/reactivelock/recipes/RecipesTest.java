@@ -16,6 +16,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -24,6 +25,7 @@ import io.reactivelock.testkit.FaultyLockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testkit.LockFault;
 import io.reactivelock.testkit.LockOperation;
+import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
@@ -161,6 +163,46 @@ class RecipesTest {
         @Override
         public LockBackend backend() {
             return RedisLockBackend.create(client);
+        }
+    }
+
+    @Nested
+    @Tag("real-time")
+    @Tag("nightly")
+    @Execution(ExecutionMode.CONCURRENT)
+    class OnMySql implements AllRecipes {
+        @RegisterExtension
+        static final MySqlExtension MYSQL = new MySqlExtension();
+
+        private static ConnectionPool pool;
+
+        @BeforeAll
+        static void open() {
+            pool = new ConnectionPool(ConnectionPoolConfiguration.builder(
+                            ConnectionFactories.get(MYSQL.server().newDatabase().r2dbcMariadbUrl()))
+                    .initialSize(0)
+                    .maxSize(16)
+                    .build());
+            MySqlLockBackend.create(pool)
+                    .replyTimeout(Duration.ofSeconds(30))
+                    .createSchema()
+                    .block(Duration.ofMinutes(2));
+        }
+
+        @AfterAll
+        static void close() {
+            pool.close().block(Duration.ofMinutes(2));
+        }
+
+        @Override
+        public LockBackend backend() {
+            return MySqlLockBackend.create(pool).replyTimeout(Duration.ofSeconds(20));
+        }
+
+        /** A call may take long where all tests commit at once on a busy machine. */
+        @Override
+        public Duration leaseTime() {
+            return Duration.ofSeconds(4);
         }
     }
 
