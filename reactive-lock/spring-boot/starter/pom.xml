@@ -17,7 +17,8 @@
 
   <!--
     The lock backend and the guard. The application chooses its own web stack and repositories.
-    Adding reactive-lock-postgresql moves the locks to PostgreSQL.
+    Adding reactive-lock-postgresql moves the locks to PostgreSQL, and adding reactive-lock-mysql to MySQL or MariaDB.
+    fencing-guard-mysql is left out on purpose: adding it turns on the guard for MySQL and MariaDB.
   -->
   <dependencies>
     <dependency>

@@ -8,8 +8,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a Spring Data R2DBC repository as fenced: each write needs the lease of its resource, and PostgreSQL checks the
- * lease's fencing token. Annotate a repository, an entity (to fence all its repositories) or a single repository
+ * Marks a Spring Data R2DBC repository as fenced: each write needs the lease of its resource, and the database checks
+ * the lease's fencing token. Annotate a repository, an entity (to fence all its repositories) or a single repository
  * method. The most specific annotation wins.
  *
  * <pre>{@code

@@ -21,9 +21,9 @@ import org.springframework.context.annotation.Lazy;
 import reactor.core.publisher.Mono;
 
 /**
- * Auto-configuration of a fencing guard, and its schema, on the application's PostgreSQL. The guard is lazy, so an
- * application on another database starts unless a bean requests the guard. It is created after all database
- * initializers, including its own.
+ * Auto-configuration of a fencing guard, and its schema, on the application's PostgreSQL, or with
+ * {@code fencing-guard-mysql} on its MySQL or MariaDB. The guard is lazy, so an application on another database starts
+ * unless a bean requests the guard. It is created after all database initializers, including its own.
  */
 @AutoConfiguration(afterName = "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration")
 @ConditionalOnClass({R2dbcFencingGuard.class, ConnectionFactory.class})
@@ -41,7 +41,7 @@ public final class FencingGuardAutoConfiguration {
     @ConditionalOnMissingBean(FencingGuard.class)
     GuardIfUsed guardIfUsed(
             ConfigurableListableBeanFactory beans, ConnectionFactory pool, FencingGuardProperties properties) {
-        return new GuardIfUsed(beans, pool, properties);
+        return new GuardIfUsed(beans, new Guards(pool, beans.getBeanClassLoader()), properties);
     }
 
     /** Supplies the guard to {@code @Locked} methods, which look this bean up by name. */
@@ -55,16 +55,23 @@ public final class FencingGuardAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean
     R2dbcFencingGuard fencingGuard(
-            ConnectionFactory pool, FencingGuardProperties properties, ObjectProvider<FencingGuardObserver> observers) {
+            ConfigurableListableBeanFactory beans,
+            ConnectionFactory pool,
+            FencingGuardProperties properties,
+            ObjectProvider<FencingGuardObserver> observers) {
         FencingGuardOptions options = properties
                 .options()
                 .observer(FencingGuardObserver.all(observers.orderedStream().toArray(FencingGuardObserver[]::new)));
-        return R2dbcFencingGuard.create(PostgresSchema.requirePostgres("the fencing guard", pool), options);
+        return new Guards(pool, beans.getBeanClassLoader()).create(options);
     }
 
     @Bean
     FencingGuardSchemaInitializer fencingGuardSchemaInitializer(
-            ConnectionFactory pool, FencingGuardProperties properties, ReactiveLockProperties all) {
-        return new FencingGuardSchemaInitializer(pool, properties, all.initializeSchema());
+            ConfigurableListableBeanFactory beans,
+            ConnectionFactory pool,
+            FencingGuardProperties properties,
+            ReactiveLockProperties all) {
+        return new FencingGuardSchemaInitializer(
+                new Guards(pool, beans.getBeanClassLoader()), properties, all.initializeSchema());
     }
 }

@@ -16,7 +16,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param replyTimeout Maximum time that the guard waits for a connection, and for the reply to each statement.
  * @param grants Maximum number of times that a fenced 'withLock' acquires the lock to get a token that the storage
  *     accepts.
- * @param initializeSchema When to create the guard's tables and functions. Defaults to
+ * @param initializeSchema When to create the guard's tables and routines. Defaults to
  *     'reactive-lock.initialize-schema'.
  * @param enforce Tables that reject writes that bypass the guard. Maps each table name to an SQL expression that
  *     computes a row's resource name.

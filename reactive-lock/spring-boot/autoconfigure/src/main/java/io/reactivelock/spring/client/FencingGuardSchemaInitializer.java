@@ -1,6 +1,5 @@
 package io.reactivelock.spring.client;
 
-import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import java.util.Set;
@@ -15,16 +14,16 @@ import reactor.core.publisher.Mono;
  * application's schema is created and before the guard; see {@link Detector}.
  */
 final class FencingGuardSchemaInitializer implements InitializingBean {
-    private final ConnectionFactory pool;
+    private final Guards guards;
     private final FencingGuardProperties properties;
     private final boolean create;
 
-    FencingGuardSchemaInitializer(ConnectionFactory pool, FencingGuardProperties properties, InitializeSchema all) {
-        this.pool = pool;
+    FencingGuardSchemaInitializer(Guards guards, FencingGuardProperties properties, InitializeSchema all) {
+        this.guards = guards;
         this.properties = properties;
-        // The general setting is ignored if the database is not PostgreSQL.
+        // The general setting is ignored if the database has no guard.
         this.create = properties.initializeSchema() == null
-                ? all == InitializeSchema.ALWAYS && PostgresSchema.isPostgres(pool)
+                ? all == InitializeSchema.ALWAYS && guards.areAvailable()
                 : properties.initializeSchema() == InitializeSchema.ALWAYS;
     }
 
@@ -34,8 +33,7 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
             return;
         }
         // No observers: they count only the application's own work.
-        R2dbcFencingGuard guard = R2dbcFencingGuard.create(
-                PostgresSchema.requirePostgres("the fencing guard", pool), properties.options());
+        R2dbcFencingGuard guard = guards.create(properties.options());
         Mono<Void> work = create ? guard.createSchema() : Mono.empty();
         for (var row : properties.enforce().entrySet()) {
             work = work.then(enforced(guard, row.getKey(), row.getValue()));
@@ -55,7 +53,7 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
     private static boolean isOfThisTable(Throwable error) {
         return error instanceof FencingGuardException failure
                 && failure.kind() == FencingGuardException.Kind.PERMANENT
-                && !PostgresSchema.GUARD.isMissing(failure);
+                && !SqlSchema.GUARD.isMissing(failure);
     }
 
     /**

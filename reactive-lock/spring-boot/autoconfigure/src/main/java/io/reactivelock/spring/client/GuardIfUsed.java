@@ -1,6 +1,5 @@
 package io.reactivelock.spring.client;
 
-import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -14,7 +13,7 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * Supplier of the guard for {@code fenced = AUTO} methods. The guard counts as used if a bean has requested it or the
- * database has its schema. An application that only uses locks meets neither condition and needs no PostgreSQL.
+ * database has its schema. An application that only uses locks meets neither condition and needs no schema.
  *
  * <p>The first call queries the database. If the query fails, the call fails and the next call queries again, because
  * an unfenced method could overwrite a later holder's data. A missing schema is cached only after startup, because
@@ -29,11 +28,11 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
     private volatile boolean hasStarted;
     private volatile boolean hasNoSchema;
 
-    GuardIfUsed(ConfigurableListableBeanFactory beans, ConnectionFactory pool, FencingGuardProperties properties) {
+    GuardIfUsed(ConfigurableListableBeanFactory beans, Guards guards, FencingGuardProperties properties) {
         this.beans = beans;
         this.options = properties.options();
         // No observers: they would count a missing schema as a failure.
-        this.probe = PostgresSchema.isPostgres(pool) ? R2dbcFencingGuard.create(pool, options) : null;
+        this.probe = guards.areAvailable() ? guards.create(options) : null;
     }
 
     @Override
@@ -57,7 +56,7 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
 
     private Mono<FencingGuard> asked(R2dbcFencingGuard guard) {
         boolean isFinal = hasStarted;
-        return PostgresSchema.existsForGuard(guard)
+        return SqlSchema.existsForGuard(guard)
                 .onErrorMap(FencingGuardException.class, GuardIfUsed::undecided)
                 .doOnNext(exists -> hasNoSchema = isFinal && !exists)
                 .filter(exists -> exists)

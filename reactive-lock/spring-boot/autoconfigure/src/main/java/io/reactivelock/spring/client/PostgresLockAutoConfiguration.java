@@ -1,7 +1,6 @@
 package io.reactivelock.spring.client;
 
 import io.r2dbc.spi.ConnectionFactory;
-import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -41,18 +40,11 @@ public final class PostgresLockAutoConfiguration {
     @DependsOnDatabaseInitialization
     PostgresLockBackend lockBackend(
             ConnectionFactory pool, PostgresLockProperties properties, ReactiveLockProperties all) {
-        PostgresLockBackend backend = properties.configured(
-                PostgresLockBackend.create(PostgresSchema.requirePostgres("the lock backend", pool)));
+        PostgresLockBackend backend =
+                properties.configured(PostgresLockBackend.create(SqlDatabase.POSTGRESQL.requireForLocks(pool)));
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
-            StartUp.await(backend.createSchema()
-                    .onErrorMap(LockBackendException.class, PostgresLockAutoConfiguration::whileCreatingTheSchema));
+            StartUp.await(SqlSchema.creatingForLocks(backend.createSchema()));
         }
         return backend;
-    }
-
-    /** Adds the prefix by which {@link PostgresSchema} recognises a failed schema creation. */
-    private static LockBackendException whileCreatingTheSchema(LockBackendException failure) {
-        return new LockBackendException(
-                "", failure.kind(), "createSchema: " + failure.getMessage(), failure.getCause());
     }
 }

@@ -5,6 +5,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockClientCustomizer;
@@ -33,7 +34,9 @@ import org.springframework.core.env.Environment;
  * the context closes the client and waits until its locks are released. The client takes no other part in the context's
  * lifecycle, so locks keep working while the context is paused.
  */
-@AutoConfiguration(after = {PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class})
+@AutoConfiguration(
+        after = {MySqlLockAutoConfiguration.class, PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class
+        })
 @Conditional(PropertyRule.ValidSwitches.class)
 @ConditionalOnClass(LockClient.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
@@ -82,7 +85,7 @@ public final class ReactiveLockAutoConfiguration {
     static class GuardSchemaCheck {
         @Bean
         SchemaCheck<R2dbcFencingGuard> guardSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return new SchemaCheck<>(beans, R2dbcFencingGuard.class, PostgresSchema::requireForGuard);
+            return new SchemaCheck<>(beans, R2dbcFencingGuard.class, SqlSchema::requireForGuard);
         }
     }
 
@@ -91,7 +94,16 @@ public final class ReactiveLockAutoConfiguration {
     static class LockSchemaCheck {
         @Bean
         SchemaCheck<PostgresLockBackend> lockSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return new SchemaCheck<>(beans, PostgresLockBackend.class, PostgresSchema::requireForLocks);
+            return new SchemaCheck<>(beans, PostgresLockBackend.class, SqlSchema::requireForLocks);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass({MySqlLockBackend.class, ConnectionFactory.class})
+    static class MySqlLockSchemaCheck {
+        @Bean
+        SchemaCheck<MySqlLockBackend> mySqlLockSchemaCheck(ConfigurableListableBeanFactory beans) {
+            return new SchemaCheck<>(beans, MySqlLockBackend.class, SqlSchema::requireForLocks);
         }
     }
 
@@ -111,8 +123,12 @@ public final class ReactiveLockAutoConfiguration {
         public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
             hints.resources()
                     .registerPattern("io/reactivelock/redis/*.lua")
-                    .registerPattern(PostgresSchema.LOCKS.script())
-                    .registerPattern(PostgresSchema.GUARD.script());
+                    .registerPattern("io/reactivelock/mysql/*.sql")
+                    .registerPattern(SqlSchema.LOCKS.script(SqlDatabase.POSTGRESQL))
+                    .registerPattern(SqlSchema.GUARD.script(SqlDatabase.POSTGRESQL))
+                    .registerPattern(SqlSchema.GUARD.script(SqlDatabase.MYSQL));
+            // Guards looks for this class by name.
+            hints.reflection().registerTypeIfPresent(classLoader, Guards.MYSQL_GUARD);
         }
     }
 }

@@ -13,7 +13,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param keyPrefix Prefix of all Redis keys and channels: 1 to 64 letters, digits and '. _ : -'. Services with the same
  *     prefix share lock names.
- * @param initializeSchema When to create the PostgreSQL tables and functions of the locks and the guard.
+ * @param initializeSchema When to create the tables and routines of the locks and the guard.
  * @param warmUp Whether to connect before the application is ready, and whether startup fails without a connection.
  * @param warmUpTimeout Maximum time that startup waits for the connections.
  * @param redis Redis settings of the locks.

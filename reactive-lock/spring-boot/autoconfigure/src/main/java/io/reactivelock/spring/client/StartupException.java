@@ -7,6 +7,11 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 final class StartupException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
+    private static final String IN_A_TEST =
+            " In a test, do not use @AutoConfigureTestDatabase or an embedded database.";
+    private static final String WITHOUT_GUARD = " To run without a guard, remove @Fenced, reactive-lock.fencing.enforce"
+            + " and reactive-lock.fencing.initialize-schema; reactive-lock.fencing.enabled=false disables it.";
+
     private final String description;
     private final String action;
 
@@ -30,22 +35,37 @@ final class StartupException extends IllegalStateException {
                 message,
                 "The application requires its locks at startup (reactive-lock.warm-up=required), but " + message + ".",
                 "Check that Redis is running, and check the address, user and password in spring.data.redis.* or"
-                        + " reactive-lock.redis.url. For locks in PostgreSQL, check the server and spring.r2dbc.*. To"
+                        + " reactive-lock.redis.url. For locks in a database, check the server and spring.r2dbc.*. To"
                         + " start anyway and connect later, set reactive-lock.warm-up=on. On a slow network, raise"
                         + " reactive-lock.warm-up-timeout.",
                 cause);
     }
 
-    static StartupException notPostgres(String wanted, String database) {
-        String message = wanted + " requires PostgreSQL, but the ConnectionFactory is for " + database;
+    static StartupException otherDatabaseForLocks(SqlDatabase wanted, String database) {
+        return unsupported(
+                "the lock backend requires " + wanted.title() + ", but the ConnectionFactory is for " + database,
+                "Keep only the artifact for your database on the class path: reactive-lock-postgresql, or"
+                        + " reactive-lock-mysql for MySQL and MariaDB. To keep the locks elsewhere, remove"
+                        + " reactive-lock-" + wanted.id() + ". Otherwise, check spring.r2dbc.url." + IN_A_TEST);
+    }
+
+    static StartupException otherDatabaseForGuard(String database) {
+        return unsupported(
+                "the fencing guard requires PostgreSQL, MySQL or MariaDB, but the ConnectionFactory is for " + database,
+                "Point spring.r2dbc.url at one of these databases." + IN_A_TEST + WITHOUT_GUARD);
+    }
+
+    static StartupException noMySqlGuard(String database) {
+        String message = "the fencing guard for " + database + " is not on the class path";
         return new StartupException(
                 message,
-                "Unsupported database: " + message + ".",
-                "Point spring.r2dbc.url at PostgreSQL 13 or newer. In a test, do not use @AutoConfigureTestDatabase or"
-                        + " an embedded database. To run without a guard, remove @Fenced, reactive-lock.fencing.enforce"
-                        + " and reactive-lock.fencing.initialize-schema; reactive-lock.fencing.enabled=false disables"
-                        + " it. To keep the locks elsewhere, remove reactive-lock-postgresql from the class path.",
+                "The application uses a guard, but " + message + ".",
+                "Add the dependency io.reactivelock:fencing-guard-mysql." + WITHOUT_GUARD,
                 null);
+    }
+
+    private static StartupException unsupported(String message, String action) {
+        return new StartupException(message, "Unsupported database: " + message + ".", action, null);
     }
 
     FailureAnalysis analysis() {

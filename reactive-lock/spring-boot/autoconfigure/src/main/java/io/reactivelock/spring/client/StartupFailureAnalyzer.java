@@ -65,10 +65,10 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
             return missingBean(missing);
         }
         if (failure instanceof LockBackendException && isPresent(POOL)) {
-            return PostgresSchema.LOCKS.analyze(failure);
+            return SqlSchema.LOCKS.analyze(failure);
         }
         if (isPresent(POOL) && isPresent(GUARD) && failure instanceof FencingGuardException) {
-            return PostgresSchema.GUARD.analyze(failure);
+            return SqlSchema.GUARD.analyze(failure);
         }
         return null;
     }
@@ -119,15 +119,22 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
 
     private static Reason withoutRedis() {
         if (isPresent("io.reactivelock.postgresql.PostgresLockBackend")) {
-            return new Reason(
-                    "locks in PostgreSQL need a single or @Primary bean of type io.r2dbc.spi.ConnectionFactory.",
-                    "Add the dependency org.springframework.boot:spring-boot-starter-data-r2dbc and set"
-                            + " spring.r2dbc.url. With JDBC or JPA, define a PostgresLockBackend bean instead.");
+            return noPool(SqlDatabase.POSTGRESQL, "PostgresLockBackend");
+        }
+        if (isPresent("io.reactivelock.mysql.MySqlLockBackend")) {
+            return noPool(SqlDatabase.MYSQL, "MySqlLockBackend");
         }
         return new Reason(
                 "no backend is on the class path.",
-                "Add the dependency io.reactivelock:reactive-lock-spring-boot-starter, reactive-lock-redis or"
-                        + " reactive-lock-postgresql.");
+                "Add the dependency io.reactivelock:reactive-lock-spring-boot-starter, reactive-lock-redis,"
+                        + " reactive-lock-postgresql or reactive-lock-mysql.");
+    }
+
+    private static Reason noPool(SqlDatabase database, String backend) {
+        return new Reason(
+                "locks in " + database.title() + " need a single or @Primary bean of type " + POOL + ".",
+                "Add the dependency org.springframework.boot:spring-boot-starter-data-r2dbc and set"
+                        + " spring.r2dbc.url. With JDBC or JPA, define a " + backend + " bean instead.");
     }
 
     private Reason noGuard() {
@@ -147,7 +154,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
                 "there is no bean of type " + POOL + ".",
                 "Add the dependency org.springframework.boot:spring-boot-starter-data-r2dbc, and set"
                         + " spring.r2dbc.url=r2dbc:postgresql://HOST:5432/DATABASE, spring.r2dbc.username and"
-                        + " spring.r2dbc.password.");
+                        + " spring.r2dbc.password. For MySQL or MariaDB, also add io.reactivelock:fencing-guard-mysql.");
     }
 
     private static Reason noPrimary(Class<?> type, String action) {

@@ -27,6 +27,7 @@ import reactor.util.context.ContextView;
 final class FencedInterceptor implements MethodInterceptor {
     private final Map<Method, FencedMethod> methods;
     private final DatabaseClient client;
+    private final boolean isMySql;
     private final R2dbcFencingGuard guard;
     private final TransactionalOperator transaction;
 
@@ -37,6 +38,7 @@ final class FencedInterceptor implements MethodInterceptor {
             ReactiveTransactionManager transactions) {
         this.methods = methods;
         this.client = client;
+        this.isMySql = MySqlTransaction.isNeededFor(client.getConnectionFactory());
         this.guard = guard;
         this.transaction = TransactionalOperator.create(new UncancelledBegin(transactions));
     }
@@ -92,7 +94,8 @@ final class FencedInterceptor implements MethodInterceptor {
     }
 
     private Mono<Void> check(Map<String, FencingToken> tokens) {
-        return client.inConnection(connection -> check(connection, tokens));
+        Mono<Void> check = client.inConnection(connection -> check(connection, tokens));
+        return isMySql ? MySqlTransaction.join(client.getConnectionFactory()).then(check) : check;
     }
 
     private Mono<Void> check(Connection connection, Map<String, FencingToken> tokens) {

@@ -1,8 +1,10 @@
 package io.reactivelock.spring.fenced;
 
+import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Fenced;
 import java.lang.reflect.Method;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -49,19 +51,27 @@ final class FencedRepositories implements BeanPostProcessor {
                     Map<Method, FencedMethod> methods = FencedMethod.allOf(information, idProperty);
                     if (!methods.isEmpty()) {
                         DatabaseClient client = client(beanName);
-                        proxy.addAdvice(
-                                new FencedInterceptor(methods, client, guard(information), transactions(client)));
+                        proxy.addAdvice(new FencedInterceptor(
+                                methods, client, guard(information, client), transactions(client)));
                     }
                 }));
     }
 
-    /** Returns any guard. The check runs on the write's connection, so it always reaches the right database. */
-    private R2dbcFencingGuard guard(RepositoryInformation information) {
+    /**
+     * Returns any guard, preferably one for the same kind of server. The check runs on the write's connection, so it
+     * always reaches the right database.
+     */
+    private R2dbcFencingGuard guard(RepositoryInformation information, DatabaseClient client) {
+        boolean isMySql = MySqlTransaction.isNeededFor(client.getConnectionFactory());
         return beans.getBeanProvider(R2dbcFencingGuard.class).stream()
-                .findFirst()
+                .min(Comparator.comparing(guard -> isForMySql(guard) != isMySql))
                 .orElseThrow(() -> new IllegalStateException(
                         information.getRepositoryInterface().getName()
                                 + " is @Fenced, which needs a bean of type R2dbcFencingGuard"));
+    }
+
+    private static boolean isForMySql(R2dbcFencingGuard guard) {
+        return guard.fence() instanceof ConnectionFactory pool && MySqlTransaction.isNeededFor(pool);
     }
 
     /** Returns the repository's own client, because an application may have several databases. */

@@ -7,6 +7,7 @@ import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
+import io.reactivelock.fencing.mysql.internal.MySqlErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.spring.UnfencedWriteException;
@@ -63,10 +64,13 @@ final class RefusalTranslator implements BeanPostProcessor {
     }
 
     private static @Nullable String state(Throwable error) {
-        return !(error instanceof UnfencedWriteException || error instanceof CannotAcquireLockException)
-                        && cause(error) instanceof R2dbcException answer
-                ? answer.getSqlState()
-                : null;
+        if (error instanceof UnfencedWriteException
+                || error instanceof CannotAcquireLockException
+                || !(cause(error) instanceof R2dbcException answer)) {
+            return null;
+        }
+        // r2dbc-mysql omits the SQLSTATE of this error
+        return answer.getErrorCode() == MySqlErrors.UNGUARDED ? "FG005" : answer.getSqlState();
     }
 
     /**

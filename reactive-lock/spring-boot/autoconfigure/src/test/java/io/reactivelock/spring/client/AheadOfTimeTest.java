@@ -24,7 +24,10 @@ import org.springframework.context.aot.AbstractAotProcessor.Settings;
 import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 
-/** An application whose beans were worked out by the build, as Boot's plugins do it. That a native image of it runs is not shown. */
+/**
+ * An application whose beans were worked out by the build, as Boot's plugins do it. That a native image of it runs is
+ * not shown.
+ */
 @DisplayName("Ahead of time")
 class AheadOfTimeTest {
     private static final String CLASS_PATH = System.getProperty("java.class.path");
@@ -59,7 +62,11 @@ class AheadOfTimeTest {
                 .process();
 
         assertThat(metadata(resources))
-                .contains("io/reactivelock/redis/*.lua", "io/reactivelock/fencing/postgresql/fencing_guard.sql");
+                .contains(
+                        "io/reactivelock/redis/*.lua",
+                        "io/reactivelock/fencing/postgresql/fencing_guard.sql",
+                        "io/reactivelock/mysql/*.sql",
+                        "io/reactivelock/fencing/mysql/fencing_guard.sql");
         compile(sources, classes);
         assertThat(run(classes, arguments))
                 .contains("Starting AOT-processed PreparedApplication", "held for PT7S: true");

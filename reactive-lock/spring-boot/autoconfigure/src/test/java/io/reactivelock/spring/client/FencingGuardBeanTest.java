@@ -180,7 +180,7 @@ class FencingGuardBeanTest {
                     .isNull();
         });
         runner.withPropertyValues("reactive-lock.fencing.enforce.stock='item:' || id")
-                .run(context -> assertThat(PostgresSchema.GUARD.isMissing(
+                .run(context -> assertThat(SqlSchema.GUARD.isMissing(
                                 find(context.getStartupFailure(), FencingGuardException.class)))
                         .isTrue());
     }
@@ -210,7 +210,8 @@ class FencingGuardBeanTest {
             assertThatThrownBy(() -> context.getBean(FencingGuard.class))
                     .hasRootCauseInstanceOf(StartupException.class)
                     .rootCause()
-                    .hasMessage("the fencing guard requires PostgreSQL, but the ConnectionFactory is for H2");
+                    .hasMessage(
+                            "the fencing guard requires PostgreSQL, MySQL or MariaDB, but the ConnectionFactory is for H2");
         });
         other.withPropertyValues("reactive-lock.fencing.initialize-schema=always")
                 .run(context -> {

@@ -75,6 +75,7 @@ class OptionalLibrariesTest {
             "io.r2dbc.",
             "io.reactivelock.fencing.",
             "io.reactivelock.micrometer.",
+            "io.reactivelock.mysql.",
             "io.reactivelock.operate.",
             "io.reactivelock.postgresql.",
             "io.reactivelock.recipes.",

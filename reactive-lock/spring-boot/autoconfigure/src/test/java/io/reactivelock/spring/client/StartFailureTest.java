@@ -248,7 +248,7 @@ class StartFailureTest {
         assertThat(output)
                 .contains("The schema of the fencing guard could not be created: ")
                 .contains("The schema of the locks could not be created: ")
-                .contains("Check that PostgreSQL is running");
+                .contains("Check that the server is running");
     }
 
     private static void assertFails(Class<?>[] configurations, String... properties) {

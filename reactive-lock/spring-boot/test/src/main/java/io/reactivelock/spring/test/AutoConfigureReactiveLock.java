@@ -14,7 +14,8 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
  * {@code @WebFluxTest}, which has no locks otherwise. With {@code @SpringBootTest}, it keeps the locks in memory
  * instead of in Redis. A {@code LockBackend} or {@code LockClient} bean of the test takes precedence.
  *
- * <p>This artifact also adds the guard and fenced repositories to {@code @DataR2dbcTest}. They require PostgreSQL.
+ * <p>This artifact also adds the guard and fenced repositories to {@code @DataR2dbcTest}. They require PostgreSQL,
+ * MySQL or MariaDB.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -2,6 +2,7 @@ package io.reactivelock.spring.test;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.client.MySqlLockAutoConfiguration;
 import io.reactivelock.spring.client.PostgresLockAutoConfiguration;
 import io.reactivelock.spring.client.RedisLockAutoConfiguration;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -14,7 +15,12 @@ import org.springframework.context.annotation.Bean;
  * Auto-configuration of one in-memory backend per context, so that tests with different contexts share no locks. Only
  * {@link AutoConfigureReactiveLock} imports it.
  */
-@AutoConfiguration(before = {PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class})
+@AutoConfiguration(
+        before = {
+            MySqlLockAutoConfiguration.class,
+            PostgresLockAutoConfiguration.class,
+            RedisLockAutoConfiguration.class
+        })
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 class InMemoryLockAutoConfiguration {
     @Bean

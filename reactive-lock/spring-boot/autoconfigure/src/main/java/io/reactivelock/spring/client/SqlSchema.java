@@ -1,12 +1,11 @@
 package io.reactivelock.spring.client;
 
-import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.postgresql.PostgresLockBackend;
+import io.reactivelock.spi.LockBackend;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -16,30 +15,31 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The two PostgreSQL schemas of this library, with their startup checks and the explanation of their errors. An
- * application may have the classes of only one, so each method uses either the lock backend or the guard.
+ * The two SQL schemas of this library, with their startup checks and the explanation of their errors. An application
+ * may have the classes of only one, so each method uses either the lock backend or the guard.
  */
-enum PostgresSchema {
+enum SqlSchema {
     LOCKS(
             "the locks",
-            "reactive-lock.postgresql.initialize-schema",
-            "io/reactivelock/postgresql/reactive_lock.sql",
-            "reactive-lock-postgresql"),
+            "reactive-lock.%s.initialize-schema",
+            "io/reactivelock/%s/reactive_lock.sql",
+            "reactive-lock-%s"),
     GUARD(
             "the fencing guard",
             "reactive-lock.fencing.initialize-schema",
-            "io/reactivelock/fencing/postgresql/fencing_guard.sql",
-            "fencing-guard-postgresql");
+            "io/reactivelock/fencing/%s/fencing_guard.sql",
+            "fencing-guard-%s");
 
-    private static final Logger LOG = Loggers.getLogger(PostgresSchema.class);
+    private static final Logger LOG = Loggers.getLogger(SqlSchema.class);
 
-    private static final String UNDEFINED_COLUMN = "42703";
+    /** Codes for an undefined column: PostgreSQL's SQLSTATE, then MySQL's error number, as in the sets below. */
+    private static final Set<String> UNDEFINED_COLUMN = Set.of("42703", "1054");
 
-    /** SQLSTATEs for an undefined table and an undefined function. */
-    private static final Set<String> UNDEFINED = Set.of("42P01", "42883");
+    /** Codes for an undefined table, and an undefined function or procedure. */
+    private static final Set<String> UNDEFINED = Set.of("42P01", "42883", "1146", "1305");
 
-    /** SQLSTATEs for a missing privilege, and each schema's own state for "not the owner". */
-    private static final Set<String> FORBIDDEN = Set.of("42501", "FG009", "RL003");
+    /** Codes for a missing privilege, and each PostgreSQL schema's own state for "not the owner". */
+    private static final Set<String> FORBIDDEN = Set.of("42501", "FG009", "RL003", "1044", "1142", "1227", "1370");
 
     private final String owner;
     private final String property;
@@ -47,36 +47,38 @@ enum PostgresSchema {
     private final String artifact;
 
     /**
+     * In the last three parameters, {@code %s} stands for {@link SqlDatabase#id()}.
+     *
      * @param owner the part of the library that needs the schema
      * @param property the property that creates the schema
      * @param script the resource that creates the schema, which Flyway and Liquibase can also run
      * @param artifact the artifact that contains the script
      */
-    PostgresSchema(String owner, String property, String script, String artifact) {
+    SqlSchema(String owner, String property, String script, String artifact) {
         this.owner = owner;
         this.property = property;
         this.script = script;
         this.artifact = artifact;
     }
 
-    String script() {
-        return script;
+    String script(SqlDatabase database) {
+        return script.formatted(database.id());
     }
 
-    static boolean isPostgres(ConnectionFactory pool) {
-        return pool.getMetadata().getName().equals("PostgreSQL");
+    private String artifact(SqlDatabase database) {
+        return artifact.formatted(database.id()) + (this == GUARD && database == SqlDatabase.MYSQL ? "-sql" : "");
     }
 
-    /** Returns the pool if it connects to PostgreSQL, and throws otherwise. */
-    static ConnectionFactory requirePostgres(String wanted, ConnectionFactory pool) {
-        if (!isPostgres(pool)) {
-            throw StartupException.notPostgres(wanted, pool.getMetadata().getName());
-        }
-        return pool;
+    /** Adds the prefix by which {@link #analyze} recognises a failed creation of the lock schema. */
+    static Mono<Void> creatingForLocks(Mono<Void> createSchema) {
+        return createSchema.onErrorMap(
+                LockBackendException.class,
+                failure -> new LockBackendException(
+                        "", failure.kind(), "createSchema: " + failure.getMessage(), failure.getCause()));
     }
 
     /** Fails if any part of the lock schema is missing. */
-    static Mono<Void> requireForLocks(PostgresLockBackend backend) {
+    static Mono<Void> requireForLocks(LockBackend backend) {
         // Releases nothing, because no lease has this holder.
         return backend.release("reactive-lock:schema", new Holder(0, 0))
                 .then()
@@ -104,13 +106,13 @@ enum PostgresSchema {
 
     /** Returns whether a part of the schema is missing. The guard's message then mentions createSchema(). */
     boolean isMissing(Throwable failure) {
-        String state = sqlState(failure);
+        String code = code(failure);
         if (this == LOCKS) {
             return failure instanceof LockBackendException
-                    && (UNDEFINED.contains(state) || state.equals(UNDEFINED_COLUMN));
+                    && (UNDEFINED.contains(code) || UNDEFINED_COLUMN.contains(code));
         }
         return failure instanceof FencingGuardException
-                && UNDEFINED.contains(state)
+                && (UNDEFINED.contains(code) || failure.getCause() == null)
                 && String.valueOf(failure.getMessage()).contains("createSchema()");
     }
 
@@ -122,31 +124,42 @@ enum PostgresSchema {
     /** Explains a schema that is missing or could not be created. Returns null for any other error. */
     @Nullable
     FailureAnalysis analyze(Throwable failure) {
-        String byTheOwner = "let Flyway, Liquibase or psql run the resource " + script + " of " + artifact
-                + " as the owner of the schema";
+        SqlDatabase database = isOfMySql(failure) ? SqlDatabase.MYSQL : SqlDatabase.POSTGRESQL;
+        String byTheOwner = "let Flyway, Liquibase or an SQL client run the resource " + script(database) + " of "
+                + artifact(database) + " as the owner of the schema";
         if (isMissing(failure)) {
             return new FailureAnalysis(
                     "The schema of " + owner + " is missing or outdated: " + failure.getMessage() + ".",
                     "Set reactive-lock.initialize-schema=always, or " + byTheOwner + ".",
                     failure);
         }
-        if (FORBIDDEN.contains(sqlState(failure))) {
+        if (FORBIDDEN.contains(code(failure))) {
             return new FailureAnalysis(
                     "The application's database user lacks a permission for the schema of " + owner + ": "
                             + failure.getMessage() + ".",
-                    "Set " + property + "=never, and " + byTheOwner + ".",
+                    "Set " + property.formatted(database.id()) + "=never, and " + byTheOwner + ".",
                     failure);
         }
         return String.valueOf(failure.getMessage()).contains("createSchema")
                 ? new FailureAnalysis(
                         "The schema of " + owner + " could not be created: " + failure.getMessage() + ".",
-                        "Check that PostgreSQL is running, and check the address, database, user and password in"
+                        "Check that the server is running, and check the address, database, user and password in"
                                 + " spring.r2dbc.*.",
                         failure)
                 : null;
     }
 
-    private static String sqlState(Throwable failure) {
-        return failure.getCause() instanceof R2dbcException reply ? Objects.toString(reply.getSqlState(), "") : "";
+    /** Returns MySQL's error number, because its SQLSTATEs are too coarse, or else the SQLSTATE. */
+    private static String code(Throwable failure) {
+        if (!(failure.getCause() instanceof R2dbcException reply)) {
+            return "";
+        }
+        return isOfMySql(failure) ? Integer.toString(reply.getErrorCode()) : Objects.toString(reply.getSqlState(), "");
+    }
+
+    /** PostgreSQL has no error numbers. Only MySQL's guard finds a missing object without an error of the server. */
+    private static boolean isOfMySql(Throwable failure) {
+        return failure.getCause() == null
+                || (failure.getCause() instanceof R2dbcException reply && reply.getErrorCode() > 0);
     }
 }

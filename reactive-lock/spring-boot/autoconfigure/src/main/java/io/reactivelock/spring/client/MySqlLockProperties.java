@@ -1,0 +1,28 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.mysql.MySqlLockBackend;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * Properties of locks in MySQL or MariaDB. {@code MySqlLockBackend} validates their ranges.
+ *
+ * @param initializeSchema When to create the lock tables and procedures. Defaults to 'reactive-lock.initialize-schema'.
+ * @param claimTime Time that a waiter has to claim a lock after a hand-off, from 10 ms to 1 minute.
+ * @param replyTimeout Maximum time that a call waits for a connection and its reply. Keep it below a third of the lease
+ *     time.
+ */
+@ConfigurationProperties("reactive-lock.mysql")
+record MySqlLockProperties(
+        @Nullable InitializeSchema initializeSchema,
+        @DefaultValue("1s") Duration claimTime,
+        @DefaultValue("5s") Duration replyTimeout) {
+    MySqlLockBackend configured(MySqlLockBackend backend) {
+        MySqlLockBackend claiming =
+                PropertyRule.apply("reactive-lock.mysql.claim-time", claimTime, () -> backend.claimTime(claimTime));
+        return PropertyRule.apply(
+                "reactive-lock.mysql.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout));
+    }
+}
