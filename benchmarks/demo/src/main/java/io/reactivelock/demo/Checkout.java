@@ -80,7 +80,7 @@ final class Checkout {
                         return Mono.error(new DemoFailures.LeaseEnded());
                     }
                     lastInstant.run();
-                    return turn.write(connection -> StockTable.sell(connection, item, buyer, read, turn.token()));
+                    return turn.write(connection -> stock.sell(connection, item, buyer, read, turn.token()));
                 })
                 .doOnError(StaleTokenException.class, stale -> counters.staleWriteRejected())
                 .subscribeOn(tills);

@@ -22,13 +22,13 @@ sealed interface Command {
      *
      * @param mode the mode
      * @param locks URI of the lock server, or null if the locks are in the stock database
-     * @param postgres R2DBC URL of the stock database
+     * @param database R2DBC URL of the stock database
      * @param schema the demo's schema in that database
      * @param run the prefix of this run's keys in Redis
      * @param lease the lease time
      */
     record Open(
-            long id, DemoMode mode, @Nullable String locks, String postgres, String schema, String run, Duration lease)
+            long id, DemoMode mode, @Nullable String locks, String database, String schema, String run, Duration lease)
             implements Command {}
 
     /**

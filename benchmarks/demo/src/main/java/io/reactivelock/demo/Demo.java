@@ -47,8 +47,9 @@ final class Demo implements Callable<Integer> {
             names = "--locks",
             paramLabel = "STORE",
             defaultValue = "redis",
-            description = "lock store: redis, postgres (the stock database), etcd (must be installed), zookeeper,"
-                    + " mongodb, hazelcast or quorum (three Redis servers) (default: redis)")
+            description = "lock store: redis, postgres, mysql, mariadb, etcd, zookeeper, mongodb, hazelcast or quorum"
+                    + " (three Redis servers). With postgres, mysql and mariadb, one database has the locks and the"
+                    + " stock. You must install etcd, MySQL and MariaDB (default: redis)")
     private LockStore locks = LockStore.REDIS;
 
     @Option(names = "--redis", paramLabel = "URI", description = "use your own Redis, such as redis://host:6379")
@@ -159,7 +160,7 @@ final class Demo implements Callable<Integer> {
             throw new DemoException("--lease must be at least 1000 with --locks=etcd, but was " + leaseMillis + ".");
         }
         DemoServers servers = DemoServers.open(locks, redis, postgres, resources);
-        out.println("Servers: " + (servers.locks() == null ? "" : servers.locks() + "; ") + servers.postgres());
+        out.println("Servers: " + (servers.locks() == null ? "" : servers.locks() + "; ") + servers.stock());
         out.printf(
                 "%d processes sell %d units of %d items to %d buyers.%n"
                         + "Pauses per mode: %d. Each pause stops one process for longer than its lease of %d ms.%n%n",
@@ -192,7 +193,7 @@ final class Demo implements Callable<Integer> {
                     .concatMap(mode ->
                             new ModeRun(plan, mode, workers, progress).run(servers.database(), servers.setting()))
                     .collectList()
-                    .map(results -> new DemoReport(servers.locks(), servers.postgres(), results))
+                    .map(results -> new DemoReport(servers.locks(), servers.stock(), results))
                     .block());
         } finally {
             progress.clear();

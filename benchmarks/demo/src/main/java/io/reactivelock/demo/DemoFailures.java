@@ -53,7 +53,8 @@ final class DemoFailures {
         }
         if (failure instanceof R2dbcException refused) {
             String state = refused.getSqlState();
-            return "PostgreSQL failed: " + refused.getMessage() + (state == null ? "." : " (SQLSTATE " + state + ").");
+            return "The database failed: " + refused.getMessage()
+                    + (state == null ? "." : " (SQLSTATE " + state + ").");
         }
         if (failure instanceof RedisException) {
             return "Redis failed: " + reason(failure) + ".";

@@ -1,6 +1,6 @@
 package io.reactivelock.demo;
 
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.LockPageServer;
@@ -25,7 +25,7 @@ record DemoPage(LockOperations operations, URI uri) {
     /** Serves the page until the resources close. Returns empty if the store cannot list its locks. */
     static Optional<DemoPage> open(DemoServers servers, Duration lease, boolean revoking, Resources resources) {
         ModeRun.Setting setting = servers.setting();
-        DemoDatabase database = DemoDatabase.open(setting.postgres(), setting.schema());
+        DemoDatabase database = DemoDatabase.open(setting.database(), setting.schema());
         LockBackend backend = Session.backend(setting.locks(), setting.run(), lease, database);
         resources.open(() ->
                 (AutoCloseable) () -> backend.close().then(database.close()).block(TIMEOUT));
@@ -33,8 +33,8 @@ record DemoPage(LockOperations operations, URI uri) {
             return Optional.empty();
         }
         LockOperations operations =
-                LockOperations.create(backend).guard(R2dbcFencingGuard.create(database.connections()));
-        LockPage page = LockPage.create(operations, Objects.requireNonNullElse(servers.locks(), servers.postgres()));
+                LockOperations.create(backend).guard(database.guard(FencingGuardOptions.defaults()));
+        LockPage page = LockPage.create(operations, Objects.requireNonNullElse(servers.locks(), servers.stock()));
         LockPageServer server = resources.open(() -> serve(page, revoking));
         return Optional.of(new DemoPage(operations, server.uri()));
     }

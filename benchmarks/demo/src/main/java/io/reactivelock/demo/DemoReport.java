@@ -1,6 +1,7 @@
 package io.reactivelock.demo;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.github.freva.asciitable.AsciiTable;
 import com.github.freva.asciitable.Column;
 import com.github.freva.asciitable.HorizontalAlign;
@@ -14,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  * The results of all modes, as text and as JSON. The record components are the JSON keys.
  *
  * @param locks description of the lock server, or null if the locks are in the stock database
- * @param postgres description of the PostgreSQL server
+ * @param database description of the stock database
  * @param modes one result per mode
  */
-record DemoReport(@Nullable String locks, String postgres, List<ModeResult> modes) {
+@JsonPropertyOrder({"locks", "postgres", "modes"})
+record DemoReport(@Nullable String locks, String database, List<ModeResult> modes) {
     /** One table row: its title and the function that formats a mode's value. */
     private record Line(String title, Function<ModeResult, String> value) {}
 
@@ -42,6 +44,13 @@ record DemoReport(@Nullable String locks, String postgres, List<ModeResult> mode
     @Nullable
     String redis() {
         return locks;
+    }
+
+    /** Returns {@code database} if it is PostgreSQL. Existing scripts read this JSON key. */
+    @JsonProperty
+    @Nullable
+    String postgres() {
+        return database.startsWith("PostgreSQL") ? database : null;
     }
 
     /** Returns whether the guarded mode passed; see {@link ModeResult#isExact()}. */

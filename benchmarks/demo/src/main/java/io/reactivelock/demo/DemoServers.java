@@ -5,6 +5,8 @@ import io.reactivelock.hazelcast.HazelcastLockBackend;
 import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.HazelcastCluster;
 import io.reactivelock.testservers.MongoServer;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.ZooKeeperEnsemble;
@@ -26,13 +28,13 @@ import reactor.core.publisher.Mono;
  * @param setting the connection settings for the workers
  * @param database the stock and the sales log
  * @param locks description of the lock server, or null if the locks are in the stock database
- * @param postgres description of the PostgreSQL server
+ * @param stock description of the stock database
  */
 record DemoServers(
         ModeRun.Setting setting,
         ShopDatabase database,
         @Nullable String locks,
-        String postgres) {
+        String stock) {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private record Server(String uri, String description, boolean named) {}
@@ -50,6 +52,10 @@ record DemoServers(
         if (locks != LockStore.REDIS && redisUri != null) {
             throw new DemoException("--redis requires --locks=redis, but --locks was " + locks + ".");
         }
+        if ((locks == LockStore.MYSQL || locks == LockStore.MARIADB) && postgresUrl != null) {
+            throw new DemoException(
+                    "--postgres cannot be combined with --locks=" + locks + ", which also holds the stock.");
+        }
         String id = UUID.randomUUID().toString().substring(0, 8);
         String run = "benchmarks-demo:" + id;
         String schema = "reactive_lock_demo_" + id;
@@ -64,19 +70,23 @@ record DemoServers(
             case MONGODB -> Optional.of(mongo(resources));
             case HAZELCAST -> Optional.of(hazelcast(resources));
             case QUORUM -> Optional.of(quorum(resources));
-            case POSTGRES -> Optional.empty();
+            case POSTGRES, MYSQL, MARIADB -> Optional.empty();
         };
-        Server postgres = namedPostgres.orElseGet(() -> embeddedPostgres(resources));
+        Server stock = switch (locks) {
+            case MYSQL -> mySql(locks, MySqlFlavour.MYSQL, resources);
+            case MARIADB -> mySql(locks, MySqlFlavour.MARIADB, resources);
+            default -> namedPostgres.orElseGet(() -> embeddedPostgres(resources));
+        };
 
-        ShopDatabase database = new ShopDatabase(DemoDatabase.open(postgres.uri(), schema), schema);
+        ShopDatabase database = new ShopDatabase(DemoDatabase.open(stock.uri(), schema), schema);
         resources.open(() -> (AutoCloseable)
-                () -> await((postgres.named() ? database.drop() : Mono.<Void>empty()).then(database.close())));
+                () -> await((stock.named() ? database.drop() : Mono.<Void>empty()).then(database.close())));
         await(database.create());
         return new DemoServers(
-                new ModeRun.Setting(lockServer.map(Server::uri).orElse(null), postgres.uri(), schema, run),
+                new ModeRun.Setting(lockServer.map(Server::uri).orElse(null), stock.uri(), schema, run),
                 database,
                 lockServer.map(Server::description).orElse(null),
-                postgres.description());
+                stock.description());
     }
 
     private static Server named(String uri, String run, Resources resources) {
@@ -164,6 +174,16 @@ record DemoServers(
         return new Server(server.r2dbcUrl(), server.description(), false);
     }
 
+    private static Server mySql(LockStore store, MySqlFlavour flavour, Resources resources) {
+        flavour.missingExecutable().ifPresent(reason -> {
+            throw new DemoException("The server for --locks=" + store + " cannot be started: " + reason
+                    + ". The script .ci/" + store + " fetches one and prints its path.");
+        });
+        MySqlServer server =
+                resources.open(() -> start("database", "try --locks=postgres", () -> MySqlServer.start(flavour)));
+        return new Server(server.newDatabase().r2dbcMariadbUrl(), server.description(), false);
+    }
+
     private static <T> T start(String what, String otherwise, Supplier<T> start) {
         try {
             return start.get();
@@ -177,7 +197,7 @@ record DemoServers(
         return result.timeout(
                         TIMEOUT,
                         Mono.error(() -> new DemoException(
-                                "PostgreSQL did not reply within " + TIMEOUT.toSeconds() + " seconds.")))
+                                "The database did not reply within " + TIMEOUT.toSeconds() + " seconds.")))
                 .block();
     }
 }

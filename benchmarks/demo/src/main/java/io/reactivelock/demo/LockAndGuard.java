@@ -11,7 +11,7 @@ import reactor.core.publisher.Mono;
 record LockAndGuard(DemoLocks locks, R2dbcFencingGuard guard) implements Exclusion {
     static LockAndGuard of(DemoLocks locks, DemoDatabase database) {
         FencingGuardOptions options = FencingGuardOptions.defaults().observer(locks.reporter());
-        return new LockAndGuard(locks, R2dbcFencingGuard.create(database.connections(), options));
+        return new LockAndGuard(locks, database.guard(options));
     }
 
     @Override

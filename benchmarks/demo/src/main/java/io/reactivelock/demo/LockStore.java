@@ -7,6 +7,10 @@ enum LockStore {
     REDIS,
     /** The database that also holds the stock. */
     POSTGRES,
+    /** A MySQL server, which also holds the stock. */
+    MYSQL,
+    /** A MariaDB server, which also holds the stock. */
+    MARIADB,
     ETCD,
     ZOOKEEPER,
     /** MongoDB, or an emulator if the machine has no MongoDB. */

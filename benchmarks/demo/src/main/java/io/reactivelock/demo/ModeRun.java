@@ -143,13 +143,13 @@ final class ModeRun {
      * The connection settings for the workers.
      *
      * @param locks URI of the lock server, or null if the locks are in the stock database
-     * @param postgres R2DBC URL of the stock database
+     * @param database R2DBC URL of the stock database
      * @param schema the demo's schema
      * @param run the prefix of this run's keys in Redis
      */
-    record Setting(@Nullable String locks, String postgres, String schema, String run) {
+    record Setting(@Nullable String locks, String database, String schema, String run) {
         Command open(long id, DemoMode mode, Duration lease) {
-            return new Command.Open(id, mode, locks, postgres, schema, run, lease);
+            return new Command.Open(id, mode, locks, database, schema, run, lease);
         }
     }
 }

@@ -88,7 +88,7 @@ final class RevokeDemo implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         DemoWorkerProcess worker = resources.open(() -> DemoWorkerProcess.start(1));
         DemoServers servers = DemoServers.open(LockStore.REDIS, null, null, resources);
-        out.println("Servers: " + servers.locks() + "; " + servers.postgres());
+        out.println("Servers: " + servers.locks() + "; " + servers.stock());
         DemoPage page = DemoPage.open(servers, LEASE, true, resources).orElseThrow();
         servers.database()
                 .addItem(ITEM, 1)

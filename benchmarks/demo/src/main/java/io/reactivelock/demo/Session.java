@@ -3,7 +3,6 @@ package io.reactivelock.demo;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.mongodb.MongoLockBackend;
-import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.quorum.QuorumLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -47,7 +46,7 @@ final class Session {
     }
 
     static Session open(Command.Open command) {
-        DemoDatabase database = DemoDatabase.open(command.postgres(), command.schema());
+        DemoDatabase database = DemoDatabase.open(command.database(), command.schema());
         Counters counters = new Counters();
         Exclusion exclusion = switch (command.mode()) {
             case NONE -> new NoLock(database);
@@ -69,8 +68,7 @@ final class Session {
 
     /** Opens the lock store. Redis can be the user's own, so the run keeps its locks and notes under a key prefix. */
     static LockBackend backend(@Nullable String server, String run, Duration lease, DemoDatabase database) {
-        LockBackend backend =
-                server == null ? PostgresLockBackend.create(database.connections()) : backend(server, lease);
+        LockBackend backend = server == null ? database.locks() : backend(server, lease);
         return backend instanceof RedisLockBackend redis ? redis.keyPrefix(run) : backend;
     }
 

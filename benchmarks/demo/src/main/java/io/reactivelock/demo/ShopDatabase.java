@@ -4,8 +4,6 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.postgresql.PostgresLockBackend;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -44,16 +42,15 @@ final class ShopDatabase {
 
     /** Creates schema and tables. */
     Mono<Void> create() {
-        R2dbcFencingGuard guard = R2dbcFencingGuard.create(database.connections());
-        return execute(
-                        "CREATE SCHEMA " + schema,
+        Mono<Void> ownSchema = database.isPostgres() ? execute("CREATE SCHEMA " + schema) : Mono.empty();
+        return ownSchema
+                .then(execute(
                         "CREATE TABLE stock (item int PRIMARY KEY, units int NOT NULL, initial int NOT NULL,"
                                 + " version bigint NOT NULL DEFAULT 0, highest bigint NOT NULL DEFAULT 0)",
                         "CREATE TABLE sale (buyer int PRIMARY KEY, item int NOT NULL, seq bigint NOT NULL,"
                                 + " version_read bigint NOT NULL, token bigint NOT NULL, highest bigint NOT NULL,"
-                                + " UNIQUE (item, seq))")
-                .then(guard.createSchema())
-                .then(PostgresLockBackend.create(database.connections()).createSchema())
+                                + " UNIQUE (item, seq))"))
+                .then(database.createSchemas())
                 .onErrorMap(
                         R2dbcException.class,
                         failure -> new DemoException(
@@ -62,7 +59,7 @@ final class ShopDatabase {
 
     /** Restores the initial stock and clears the sales log. */
     Mono<Void> reset(DemoPlan plan) {
-        return execute("TRUNCATE stock, sale")
+        return execute("TRUNCATE stock", "TRUNCATE sale")
                 .thenMany(Flux.range(0, plan.items()))
                 .concatMap(item -> addItem(item, plan.stockOf(item)))
                 .then();
@@ -82,15 +79,15 @@ final class ShopDatabase {
                 .collect(Collectors.toSet());
         return buyers.flatMap(known -> rows(
                         "WITH history AS (SELECT *, max(token) OVER (PARTITION BY item ORDER BY seq"
-                                + " ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS before FROM sale),"
+                                + " ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS earlier FROM sale),"
                                 + " item AS (SELECT initial, units, (SELECT count(*) FROM sale WHERE sale.item = stock.item)"
                                 + " AS sold FROM stock)"
                                 + " SELECT (SELECT count(*) FROM sale) AS sold,"
-                                + " (SELECT sum(greatest(sold - initial, -units, 0)) FROM item)::bigint AS oversold,"
-                                + " (SELECT sum(sold - (initial - units)) FROM item)::bigint AS lost,"
+                                + " (SELECT sum(greatest(sold - initial, -units, 0)) FROM item) AS oversold,"
+                                + " (SELECT sum(sold - (initial - units)) FROM item) AS lost,"
                                 + " (SELECT count(*) FROM history WHERE version_read <> seq - 1) AS overtaken,"
                                 + " (SELECT count(*) FROM history WHERE token < highest) AS late,"
-                                + " (SELECT count(*) FROM history WHERE token < before) AS fallen",
+                                + " (SELECT count(*) FROM history WHERE token < earlier) AS fallen",
                         row -> new Log(
                                 number(row, "sold"),
                                 number(row, "oversold"),
@@ -117,9 +114,8 @@ final class ShopDatabase {
     }
 
     private static Long number(Row row, String column) {
-        Number value = row.get(column, Number.class);
-        if (value == null) {
-            throw new IllegalStateException("no value in column " + column);
+        if (!(row.get(column) instanceof Number value)) {
+            throw new IllegalStateException("no number in column " + column);
         }
         return value.longValue();
     }

@@ -40,6 +40,7 @@ class BadInputTest {
                 "--locks=etcd --lease=400 | --lease must be at least 1000 with --locks=etcd, but was 400.",
                 "--locks=postgres --redis=redis://127.0.0.1:1 | --redis requires --locks=redis",
                 "--redis=localhost | --redis must be a URI such as",
+                "--locks=mariadb --postgres=r2dbc:postgresql://127.0.0.1:1/x | --postgres cannot be combined with --locks=mariadb",
                 "--redis=redis://127.0.0.1:1 | Redis at 127.0.0.1:1 cannot be reached: connection refused.",
                 "--postgres=localhost | --postgres must be an R2DBC URL such as",
                 "--postgres=r2dbc:h2://localhost/x | --postgres must be an R2DBC URL such as",
@@ -71,7 +72,7 @@ class BadInputTest {
                     Console.run(
                             "--postgres=" + url,
                             "--redis=" + RedisServer.shared().uri()),
-                    "The demo cannot create its tables. PostgreSQL failed: permission denied for database");
+                    "The demo cannot create its tables. The database failed: permission denied for database");
         } finally {
             execute(server, "DROP ROLE visitor");
         }
@@ -82,7 +83,7 @@ class BadInputTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "NONE | PostgreSQL failed: relation \"stock\" does not exist (SQLSTATE 42P01).",
+                "NONE | The database failed: relation \"stock\" does not exist (SQLSTATE 42P01).",
                 "GUARDED | function fencing_guard_advance(text, bigint, text, integer) does not exist."
             })
     void missingTable(DemoMode mode, String sentence) {

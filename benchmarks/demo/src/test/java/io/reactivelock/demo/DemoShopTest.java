@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
 import io.reactivelock.testservers.EtcdServer;
+import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.sql.Connection;
@@ -17,6 +18,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -85,12 +88,41 @@ class DemoShopTest {
         assertThat(console.exitCode()).isZero();
     }
 
+    @ParameterizedTest
+    @EnumSource(MySqlFlavour.class)
+    @Tag("nightly")
+    @DisplayName("E1: with MySQL or MariaDB alone, both controls lose updates, and lock and guard lose none")
+    void withMySqlAlone(MySqlFlavour flavour) {
+        flavour.missingExecutable().ifPresent(DemoShopTest::skip);
+        Console console = Console.run(
+                "--locks=" + flavour,
+                "--processes=2",
+                "--buyers=60",
+                "--stock=20",
+                "--items=2",
+                "--pauses=1",
+                "--json");
+
+        assertThat(console.exitCode()).as(console.out() + console.err()).isZero();
+        assertThat(console.out())
+                .startsWith(flavour == MySqlFlavour.MYSQL ? "Servers: MySQL " : "Servers: MariaDB ")
+                .doesNotContain("Redis", "PostgreSQL");
+        JsonNode modes = JsonMapper.shared().readTree(console.lastLine()).get("modes");
+        assertThat(modes.get(0).get("lostUpdates").asLong()).isPositive();
+        assertThat(modes.get(1).get("lostUpdates").asLong()).isPositive();
+        assertThat(modes.get(2).get("lostUpdates").asLong()).isZero();
+        assertThat(modes.get(2).get("staleWritesRejected").asLong()).isPositive();
+        assertThat(modes.get(2).get("sold").asLong()).isEqualTo(20);
+    }
+
     /** Skips a test where there is no etcd, and says so. */
     static void assumeEtcd() {
-        EtcdServer.missingExecutable().ifPresent(reason -> {
-            System.out.println("Skipped: " + reason);
-            Assumptions.abort(reason);
-        });
+        EtcdServer.missingExecutable().ifPresent(DemoShopTest::skip);
+    }
+
+    private static void skip(String reason) {
+        System.out.println("Skipped: " + reason);
+        Assumptions.abort(reason);
     }
 
     @Test

@@ -20,9 +20,11 @@ class LockStoreTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LEASE = Duration.ofSeconds(20);
 
-    /** It is told by one text where they are. Those in PostgreSQL are beside the stock. */
+    /** A worker gets the address as one text. {@link DemoShopTest} covers the locks that are beside the stock. */
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "POSTGRES")
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"POSTGRES", "MYSQL", "MARIADB"})
     @DisplayName("a worker takes its locks from each store")
     void aWorkerTakesItsLocks(LockStore store) {
         if (store == LockStore.ETCD) {
