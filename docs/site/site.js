@@ -9,9 +9,9 @@ const docs = (...names) => names.map((name) => `docs/${name}.md`)
 const CONTENTS = {
   Start: ['README.md', ...docs('choosing', 'locks', 'coming-from', 'testing', 'troubleshooting')],
   Recipes: docs('jobs', 'leader-election', 'several-locks', 'permits', 'one-database'),
-  Fencing: docs('fencing', 'fence-operations', 'fencing-other-stores'),
+  Fencing: docs('fencing', 'fence-operations', 'fencing-mysql', 'fencing-other-stores'),
   Frameworks: docs('spring', 'spring-fencing', 'spring-properties', 'vertx', 'quarkus'),
-  Stores: ['redis', 'postgresql', 'etcd', 'zookeeper', 'records', 'others', 'your-own'].map(
+  Stores: ['redis', 'postgresql', 'mysql', 'etcd', 'zookeeper', 'records', 'others', 'your-own'].map(
     (name) => `docs/stores/${name}.md`,
   ),
   Operations: docs('operate', 'rlock'),
