@@ -48,6 +48,7 @@ class SchemaTest extends Shop {
         end.tryEmitEmpty();
         assertThat(write.join()).isOne();
         assertFails(limited.enforce("stock", "CONCAT('item:', id)"), Kind.PERMANENT, "TRIGGER right");
+        assertFails(limited.lift("stock"), Kind.PERMANENT, "TRIGGER right");
     }
 
     @Test

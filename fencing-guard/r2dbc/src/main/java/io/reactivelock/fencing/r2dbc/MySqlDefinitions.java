@@ -73,7 +73,8 @@ final class MySqlDefinitions {
         String what = "lift on table " + excerpt(name);
         return connections.alter(
                 what,
-                connection -> MySqlConnections.done(connection, MySqlTriggers.probe(table, "1"))
+                connection -> MySqlConnections.done(connection, MySqlTriggers.probeRight(table))
+                        .onErrorComplete(ERRORS::isUnknownColumn)
                         .then(texts(connection, MySqlTriggers.existing(what, table)))
                         .flatMap(existing -> run(connection, MySqlTriggers.drop(table, existing)))
                         .onErrorMap(e -> ERRORS.ofTriggers(what, e)));

@@ -123,6 +123,11 @@ public final class MySqlErrors {
         return numbers.applyAsInt(error) == 1568;
     }
 
+    /** Tells whether {@link MySqlTriggers#probeRight} has found the right. */
+    public boolean isUnknownColumn(Throwable error) {
+        return numbers.applyAsInt(error) == 1054;
+    }
+
     /** Tells whether DDL failed because another session has just created or dropped the same object. */
     public boolean isAlreadyDone(Throwable error) {
         return Set.of(1050, 1060, 1304, 1359, 1360).contains(numbers.applyAsInt(error));

@@ -75,6 +75,15 @@ public final class MySqlTriggers {
                 List.of(table.database(), table.name()));
     }
 
+    /**
+     * Returns a statement that always fails: for a missing right, or else for an unknown column. A user without the
+     * right sees no triggers, and would take an enforced table for lifted.
+     */
+    public static String probeRight(MySqlTable table) {
+        return "CREATE TRIGGER " + table.beside("fencing_guard_probe") + " BEFORE INSERT ON " + table.sql()
+                + " FOR EACH ROW SET NEW.fencing_guard_no_such_column = 1";
+    }
+
     /** Returns the statements that drop the existing triggers. */
     public static List<String> drop(MySqlTable table, List<String> existing) {
         return existing.stream()
