@@ -17,7 +17,6 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
-import io.reactivelock.testservers.MySqlServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +37,7 @@ import reactor.core.scheduler.Schedulers;
 
 /** A database of an ordinary user with the guard's schema. Each test gets a new row of stock, and its resource. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class Shop {
+abstract class Shop implements Target {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final String STOCK = "(id INT PRIMARY KEY, quantity INT NOT NULL DEFAULT 0, note VARCHAR(100))";
 
@@ -53,14 +52,6 @@ abstract class Shop {
     R2dbcFencingGuard guard;
     int id;
     String resource;
-
-    MySqlServer server() {
-        return MYSQL.server();
-    }
-
-    String url(MySqlDatabase target) {
-        return target.r2dbcMariadbUrl();
-    }
 
     @BeforeAll
     void open() {
@@ -87,9 +78,12 @@ abstract class Shop {
         return ConnectionFactories.get(url(target));
     }
 
-    ConnectionPool pool(MySqlDatabase target, int size) {
+    ConnectionPool pool(MySqlDatabase target, int size, String... setUp) {
         ConnectionPool created = new ConnectionPool(ConnectionPoolConfiguration.builder(factory(target))
                 .initialSize(0)
+                .postAllocate(connection -> Flux.just(setUp)
+                        .concatMap(sql -> execute(connection, sql))
+                        .then())
                 .maxSize(size)
                 .build());
         pools.add(created);

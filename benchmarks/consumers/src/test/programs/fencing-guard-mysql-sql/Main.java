@@ -1,0 +1,8 @@
+import io.reactivelock.fencing.mysql.internal.MySqlSchema;
+import java.util.List;
+
+class Main {
+    public static void main(String[] arguments) throws Exception {
+        System.out.println("held " + MySqlSchema.load().create(List.of()).size() + " statements");
+    }
+}

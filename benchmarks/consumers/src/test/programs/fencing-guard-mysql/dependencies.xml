@@ -1,0 +1,5 @@
+<dependency>
+  <groupId>org.mariadb</groupId>
+  <artifactId>r2dbc-mariadb</artifactId>
+  <version>${r2dbc-mariadb.version}</version>
+</dependency>

@@ -1,0 +1,101 @@
+package io.reactivelock.fencing.mysql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.Result;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlExtension;
+import io.reactivelock.testservers.MySqlServer;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Prints the server's CPU time for each form of a write. The forms take turns, so that they meet the same load. */
+@Tag("nightly")
+class CostTest {
+    private static final int TURNS = 6;
+    private static final int WRITES = 500;
+    private static final String SQL = "UPDATE stock SET quantity = quantity + 1 WHERE id = ?";
+    private static final String LOCK_ONLY = """
+            CREATE PROCEDURE fencing_guard_pass(
+                p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT)
+            BEGIN
+                DECLARE v_token BIGINT;
+                DECLARE v_holder BINARY(16);
+                SELECT token, holder INTO v_token, v_holder FROM fencing_guard WHERE resource = p_resource FOR UPDATE;
+                IF NOT (v_token <=> p_token AND v_holder <=> p_holder) THEN
+                    CALL fencing_guard_refuse(v_token);
+                END IF;
+            END""";
+
+    @RegisterExtension
+    static final MySqlExtension MYSQL = MySqlExtension.ofOnesOwn();
+
+    @Test
+    void measuresEachForm() {
+        try (MySqlServer server = MySqlServer.start()) {
+            MySqlDatabase writing = shop(server);
+            MySqlDatabase locking = shop(server);
+            locking.execute("DROP PROCEDURE fencing_guard_pass", LOCK_ONLY);
+            ConnectionPool first = pool(writing);
+            ConnectionPool second = pool(locking);
+            R2dbcFencingGuard guard = MySqlFencingGuard.create(first);
+            Map<String, Mono<Long>> forms = new LinkedHashMap<>();
+            forms.put("plain UPDATE", Shop.on(first, CostTest::increment));
+            forms.put("update", guard.update("item", Shop.token(1), SQL, statement -> statement.bind(0, 1)));
+            forms.put("write", guard.write("item", Shop.token(1), CostTest::increment));
+            forms.put(
+                    "write that only locks",
+                    MySqlFencingGuard.create(second).write("item", Shop.token(1), CostTest::increment));
+            ProcessHandle process = ProcessHandle.of(server.pid().orElseThrow()).orElseThrow();
+            Map<String, Duration> cpu = new LinkedHashMap<>();
+            for (int turn = 0; turn < TURNS; turn++) {
+                forms.forEach((name, form) -> {
+                    Duration before = process.info().totalCpuDuration().orElseThrow();
+                    assertThat(Shop.await(form.repeat(WRITES - 1).reduce(0L, Long::sum)))
+                            .isEqualTo(WRITES);
+                    cpu.merge(
+                            name,
+                            process.info().totalCpuDuration().orElseThrow().minus(before),
+                            Duration::plus);
+                });
+            }
+            cpu.forEach((name, time) -> System.out.println(
+                    server.flavour() + ", " + name + ": " + time.toNanos() / 1_000 / (TURNS * WRITES) + " us"));
+            first.dispose();
+            second.dispose();
+        }
+    }
+
+    private static Mono<Long> increment(Connection connection) {
+        return Flux.from(connection.createStatement(SQL).bind(0, 1).execute())
+                .concatMap(Result::getRowsUpdated)
+                .single();
+    }
+
+    private static MySqlDatabase shop(MySqlServer server) {
+        MySqlDatabase database = server.newDatabase();
+        database.execute("CREATE TABLE stock " + Shop.STOCK, "INSERT INTO stock (id) VALUES (1)");
+        R2dbcFencingGuard guard = MySqlFencingGuard.create(ConnectionFactories.get(database.r2dbcMariadbUrl()));
+        Shop.await(guard.createSchema().then(guard.advance("item", Shop.token(1))));
+        return database;
+    }
+
+    private static ConnectionPool pool(MySqlDatabase database) {
+        return new ConnectionPool(
+                ConnectionPoolConfiguration.builder(ConnectionFactories.get(database.r2dbcMariadbUrl()))
+                        .initialSize(0)
+                        .maxSize(1)
+                        .build());
+    }
+}
