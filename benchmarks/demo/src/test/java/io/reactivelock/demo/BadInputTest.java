@@ -36,7 +36,7 @@ class BadInputTest {
                 "--pauses=0 | --pauses must be from 1 to 10 (the number of items), but was 0.",
                 "--pauses=11 | --pauses must be from 1 to 10 (the number of items), but was 11.",
                 "--lease=199 | --lease must be from 200 to 10000 ms, but was 199.",
-                "--locks=mysql | Invalid value for option '--locks'",
+                "--locks=oracle | Invalid value for option '--locks'",
                 "--locks=etcd --lease=400 | --lease must be at least 1000 with --locks=etcd, but was 400.",
                 "--locks=postgres --redis=redis://127.0.0.1:1 | --redis requires --locks=redis",
                 "--redis=localhost | --redis must be a URI such as",
