@@ -14,14 +14,17 @@ import io.reactivelock.testservers.MySqlServer;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Prints the server's CPU time for each form of a write. The forms take turns, so that they meet the same load. */
 @Tag("nightly")
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
 class CostTest {
     private static final int TURNS = 6;
     private static final int WRITES = 500;
