@@ -314,7 +314,7 @@ BEGIN
         DELETE reactive_lock FROM (
             SELECT name FROM reactive_lock WHERE held_until < v_before AND token + (tokens - 1) < v_before
             LIMIT p_limit FOR UPDATE SKIP LOCKED
-        ) AS unused STRAIGHT_JOIN reactive_lock ON reactive_lock.name = unused.name
+        ) AS unused STRAIGHT_JOIN reactive_lock FORCE INDEX (PRIMARY) ON reactive_lock.name = unused.name
         WHERE reactive_lock.held_until < v_before;
         SET v_deleted = ROW_COUNT();
         COMMIT AND NO CHAIN NO RELEASE;

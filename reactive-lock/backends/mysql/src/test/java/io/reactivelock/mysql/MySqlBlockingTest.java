@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.BlockingCanary;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -19,6 +20,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
+/**
+ * Uses r2dbc-mysql, because r2dbc-mariadb reads its version from the class path on an event loop at its first login.
+ */
 class MySqlBlockingTest implements BlockingCanary {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
@@ -26,7 +30,7 @@ class MySqlBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: nothing blocks, on the pool or on the dedicated connections")
     void nothingBlocks() {
-        try (MySqlFixture fixture = new MySqlFixture(MYSQL.server())) {
+        try (MySqlFixture fixture = new MySqlFixture(MYSQL.server(), MySqlDatabase::r2dbcMysqlUrl)) {
             MySqlLockBackend backend = fixture.otherBackend();
             Holder holder = holder();
             Mono<List<RenewalResult>> cycle = Mono.defer(backend::createSchema)
