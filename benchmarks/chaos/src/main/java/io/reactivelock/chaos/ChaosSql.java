@@ -53,7 +53,8 @@ record ChaosSql(
                       seq_read BIGINT NOT NULL, token BIGINT NOT NULL, holder VARCHAR(100) NOT NULL,
                       op BIGINT NOT NULL, at DATETIME(6) NOT NULL)""", """
                     CREATE TRIGGER chaos_log AFTER UPDATE ON chaos_state FOR EACH ROW INSERT INTO chaos_history
-                      VALUES (NEW.resource, NEW.seq, NEW.seq_read, NEW.token, NEW.holder, NEW.op, UTC_TIMESTAMP(6))""", """
+                      VALUES (NEW.resource, NEW.seq, NEW.seq_read, NEW.token, NEW.holder, NEW.op,
+                        UTC_TIMESTAMP(6))""", """
                     CREATE PROCEDURE chaos_end_statements() BEGIN
                       DECLARE victim BIGINT DEFAULT 0;
                       DECLARE CONTINUE HANDLER FOR 1094 DO 0; -- the session has ended by itself
