@@ -3,11 +3,13 @@ package io.reactivelock.command;
 import static io.reactivelock.command.Scene.OBEDIENT;
 import static io.reactivelock.command.Scene.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.command.Installation.Started;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.EtcdExtension;
 import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.MongoExtension;
@@ -127,12 +129,14 @@ class StoresTest {
         Call list = Call.main(variables, List.of("ls"));
         assertThat(list.code()).as(list.err()).isZero();
         assertThat(list.out()).contains(scene.name);
+        Opened<FencingGuard> guard = Drivers.guard(Address.parse(url, "the test"));
+        FencingToken token = guard.value().highestToken(scene.name).block(PATIENCE);
+        assertThat(scene.lines("token")).containsExactly(Long.toString(token.value()));
         Call revoke = Call.main(variables, List.of("revoke", "--yes", "--reason", "a test", scene.name));
         assertThat(revoke.code()).as(revoke.err()).isZero();
 
-        Opened<FencingGuard> guard = Drivers.guard(Address.parse(url, "the test"));
-        assertThat(guard.value().highestToken(scene.name).block(PATIENCE).value())
-                .isGreaterThan(Long.parseLong(scene.lines("token").get(0)));
+        assertThatThrownBy(() -> guard.value().advance(scene.name, token).block(PATIENCE))
+                .isInstanceOf(StaleTokenException.class);
         guard.close().block(PATIENCE);
         scene.stop();
         assertThat(job.code()).isEqualTo(76);
