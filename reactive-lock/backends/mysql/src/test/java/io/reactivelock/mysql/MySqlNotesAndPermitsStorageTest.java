@@ -131,6 +131,30 @@ class MySqlNotesAndPermitsStorageTest {
         assertThat(names("reactive_lock_permit")).isEmpty();
     }
 
+    @Test
+    @DisplayName("I1, I8: the procedures work in a session with sql_safe_updates")
+    void safeUpdates() {
+        Holder holder = holder();
+        List.of("b", "c").forEach(name -> get(notes.write(name, 1, "text", LEASE)));
+        List.of(holder, holder(), holder(), holder()).forEach(each -> enqueue("a", each, 0));
+        String waiter = MySqlFixture.literal(holder());
+
+        fixture.execute(
+                "UPDATE reactive_lock_note SET kept_until = 1",
+                "SET sql_safe_updates = 1",
+                "CALL reactive_lock_note_write_1('a', 2, 'later', 600000)",
+                "CALL reactive_lock_note_write_1('a', 1, 'stale', 600000)",
+                "CALL reactive_lock_permit_release_1('a', " + MySqlFixture.literal(holder) + ", 0)",
+                "UPDATE reactive_lock_permit SET ends = 1, handed_until = 1 WHERE token IS NOT NULL LIMIT 1",
+                "CALL reactive_lock_permit_acquire_1('a', " + waiter + ", 600000, 0, " + waiter + ", 1000, 0, 1, 1)",
+                "CALL reactive_lock_note_clean_1(60000, 10)",
+                "CALL reactive_lock_permit_clean_1(60000, 10)");
+
+        assertThat(names("reactive_lock_note")).containsExactly("a");
+        assertThat(get(notes.read("a")).text()).isEqualTo("later");
+        assertThat(names("reactive_lock_permit")).containsExactly("a");
+    }
+
     private AttemptResult enqueue(String name, Holder holder, long above) {
         AcquireCommand command = new AcquireCommand(name, holder, LEASE, above, 1, new Permits(1, 1));
         return get(permits.waitQueue().orElseThrow().enqueue(command, CHECK));
