@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -121,6 +122,38 @@ class ConnectionsTest {
         assertThat(database.number("SELECT amount FROM balance WHERE resource = '" + resource + "'"))
                 .isZero();
         Database.close(other);
+    }
+
+    @Test
+    void aStatementThatCrossesTheCancelIsNotCommitted() throws Exception { // C5, E1
+        CompletableFuture<Void> onDriversThread = new CompletableFuture<>();
+        CompletableFuture<Void> cancelled = new CompletableFuture<>();
+        CompletableFuture<Void> answered = new CompletableFuture<>();
+        String insert = "INSERT INTO balance VALUES ('" + resource + "', 1, 0)";
+        Disposable write = guard.write(
+                        resource,
+                        token,
+                        connection -> run(connection, "SELECT 1").doOnSuccess(replied -> {
+                            // The work has passed its last look at the cancel, and is about to send its next statement.
+                            onDriversThread.complete(null);
+                            cancelled.join();
+                            run(connection, insert)
+                                    .subscribe(
+                                            null,
+                                            interrupted -> answered.complete(null),
+                                            () -> answered.complete(null));
+                        }))
+                .subscribeOn(Schedulers.boundedElastic())
+                .subscribe();
+        onDriversThread.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+
+        write.dispose();
+        cancelled.complete(null);
+
+        answered.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        awaitNoneAcquired();
+        assertThat(database.number("SELECT count(*) FROM balance WHERE resource = '" + resource + "'"))
+                .isZero();
     }
 
     @Test

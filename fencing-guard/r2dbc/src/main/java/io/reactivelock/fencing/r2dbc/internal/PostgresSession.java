@@ -27,7 +27,7 @@ record PostgresSession(BorrowedConnection borrowed, ReplyTimeouts timeouts) {
     <T> Mono<T> inTransaction(TransactionForm form, Mono<T> work) {
         Mono<Optional<T>> done = borrowed.unlessInTransaction(send(form.open()))
                 .onErrorMap(e -> R2dbcErrors.ERRORS.own(form.what(), Stage.OPEN, e))
-                .flatMap(goOn -> goOn ? borrowed.unlessCancelled(work) : Mono.<T>empty())
+                .flatMap(goOn -> goOn ? catchingStragglers(borrowed.unlessCancelled(work)) : Mono.<T>empty())
                 .singleOptional();
         // the outer rollback covers a cancel that arrives after the work has succeeded
         return rollingBack(borrowed.interruptible(rollingBack(done), PostgresSession::cancelRequest)
@@ -59,15 +59,27 @@ record PostgresSession(BorrowedConnection borrowed, ReplyTimeouts timeouts) {
         return Mono.error(FenceErrors.closedBeforeCommit(what));
     }
 
+    /**
+     * Work that is stopped from another thread can still send one statement from the driver's thread. Behind a plain
+     * rollback, that statement would commit without a check. It lands in the chained transaction instead, because the
+     * same thread delivers this reply, and only then does the final rollback follow. (C5)
+     */
+    private <T> Mono<T> catchingStragglers(Mono<T> work) {
+        return rollingBack(work, connection -> Results.done(connection.createStatement("ROLLBACK AND CHAIN")));
+    }
+
     private <T> Mono<T> rollingBack(Mono<T> statements) {
-        return statements.onErrorResume(e -> rollback(e).then(Mono.<T>error(e).hide()));
+        return rollingBack(statements, connection -> Mono.from(connection.rollbackTransaction()));
+    }
+
+    private <T> Mono<T> rollingBack(Mono<T> statements, Function<Connection, Mono<Void>> rollback) {
+        return statements.onErrorResume(
+                e -> rollback(e, rollback).then(Mono.<T>error(e).hide()));
     }
 
     /** Rolls back an open transaction. The driver sends statements in order, so a running statement finishes first. */
-    private Mono<Void> rollback(Throwable failure) {
-        return Mono.defer(() -> borrowed.isUnusable() || connection().isAutoCommit()
-                        ? Mono.empty()
-                        : send(connection -> Mono.from(connection.rollbackTransaction())))
+    private Mono<Void> rollback(Throwable failure, Function<Connection, Mono<Void>> rollback) {
+        return Mono.defer(() -> borrowed.isUnusable() || connection().isAutoCommit() ? Mono.empty() : send(rollback))
                 .onErrorResume(e -> {
                     borrowed.markUnusable();
                     if (e != failure) {
