@@ -35,6 +35,12 @@ final class BatchRenewal {
     /** With {@code sql_safe_updates}, MariaDB rejects the scan of the batch itself. MySQL ignores this comment. */
     private static final String UNCHECKED = "/*M! SET STATEMENT sql_safe_updates = 0 FOR */ ";
 
+    /**
+     * The time since the start of the statement. Without it, a batch that has waited for one row would end the other
+     * leases earlier than a later renewal has confirmed. (B4)
+     */
+    private static final String WAITED = "GREATEST(0, TIMESTAMPDIFF(MICROSECOND, NOW(6), SYSDATE(6)))";
+
     private static final BinaryOperator<Renewal> LONGER =
             BinaryOperator.maxBy(Comparator.comparing(Renewal::leaseTime));
 
@@ -55,7 +61,7 @@ final class BatchRenewal {
         this.doorbell = doorbell;
         this.table = table + " AS held FORCE INDEX (PRIMARY) ON held.name = due.name AND held.holder = due.holder";
         this.running = "held." + end + " > " + NOW + " AND held." + end + " <= " + ENDLESS + " AND " + condition;
-        this.assignments = "held." + end + " = " + NOW + " + 1000 * due.lease, held.client = ?";
+        this.assignments = "held." + end + " = " + NOW + " + " + WAITED + " + 1000 * due.lease, held.client = ?";
     }
 
     /** Sorts the names, so that two clients lock rows in the same order. */

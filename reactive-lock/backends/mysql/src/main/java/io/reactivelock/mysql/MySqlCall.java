@@ -109,7 +109,10 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
             return borrowed.inAutoCommit(sent(connection)).onErrorStop();
         }
         return on(connection)
-                .delayUntil(rows -> count(connection, "SET autocommit = 0", List.of()))
+                .delayUntil(rows -> count(connection, "SET autocommit = 0", List.of())
+                        // The call has committed, so its result stands. The pool replaces the connection.
+                        .doOnError(e -> borrowed.markUnusable())
+                        .onErrorComplete())
                 .doOnError(e -> borrowed.markUnusable())
                 .onErrorStop();
     }

@@ -127,6 +127,7 @@ BEGIN
     IF p_bell THEN
         DO RELEASE_LOCK(v_bell);
     END IF;
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED; -- a hand-off that is not committed can still roll back
     SELECT id, kind, holder, sent, token, tokens, contended, claim, v_looks > 0 AND v_rung = 0 AS unrung
     FROM reactive_lock_signal WHERE client = p_client ORDER BY id LIMIT 500;
 END

@@ -122,8 +122,9 @@ BEGIN
                 COALESCE(MAX(IF(holder = p_holder, place, NULL)), MAX(place) + 1)
             INTO v_taken, v_waiting, v_first_end, v_first_free, v_token, v_place
             FROM reactive_lock_permit WHERE name = p_name;
-            -- Waiters without any holder are overdue for a hand-off: a cleanup has deleted the holders.
-            IF v_handed OR v_first_end IS NULL OR (v_first_end > v_now AND v_taken > 0) THEN
+            -- Waiters beside free permits may be overdue for a hand-off: a cleanup has deleted holders, or a release
+            -- on another node of a cluster has missed the waiter.
+            IF v_handed OR v_first_end IS NULL OR (v_first_end > v_now AND (v_waiting = 0 OR v_taken >= v_limit)) THEN
                 LEAVE looking;
             END IF;
             CALL reactive_lock_permit_hand_off_1(p_name, v_limit, p_holder, p_client, v_now, v_last, v_bells);

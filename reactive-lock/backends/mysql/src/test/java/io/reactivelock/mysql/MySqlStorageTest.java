@@ -17,13 +17,17 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
+import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -58,6 +62,33 @@ class MySqlStorageTest {
         }
         assertThat(fixture.database.execute("SELECT CONVERT(name USING utf8mb4) FROM reactive_lock"))
                 .containsExactlyInAnyOrderElementsOf(names);
+    }
+
+    @Test
+    @DisplayName("B4: a batch of renewals that has waited for one row counts the other leases from after that wait")
+    void renewsFromAfterAWait() throws Exception {
+        List<Renewal> batch = List.of(renewal("a", holder()), renewal("b", holder()));
+        batch.forEach(due -> fixture.tryAcquire(due.name(), due.holder()));
+        try (Connection blocker = fixture.database.connect();
+                Statement statement = blocker.createStatement()) {
+            blocker.setAutoCommit(false);
+            statement.execute("SELECT token FROM reactive_lock WHERE name = 'a' FOR UPDATE");
+            CompletableFuture<List<RenewalResult>> renewed =
+                    fixture.backend.renew(batch).collectList().toFuture();
+            MySqlFixture.await(
+                    "the blocked renewal",
+                    () -> !fixture.database
+                            .execute("SELECT id FROM information_schema.processlist WHERE db = DATABASE() AND time >= 1"
+                                    + " AND id <> CONNECTION_ID() AND info LIKE '%STRAIGHT_JOIN%'")
+                            .isEmpty());
+            long waitedUntil = Long.parseLong(fixture.query("SELECT " + MySqlValues.NOW));
+            blocker.commit();
+
+            assertThat(renewed.get()).hasSize(2).hasOnlyElementsOfType(RenewalResult.Renewed.class);
+            assertThat(Long.parseLong(fixture.query("SELECT held_until FROM reactive_lock WHERE name = 'b'")))
+                    .isGreaterThanOrEqualTo(
+                            waitedUntil + batch.get(1).leaseTime().toMillis() * 1_000);
+        }
     }
 
     @Test
