@@ -21,6 +21,7 @@ import java.io.EOFException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -133,6 +134,10 @@ final class MySqlSession extends ClientSession {
 
     /** Rolls back and resets the session. The client sends in order, so this follows all pending statements. */
     <T> Future<T> rollback(Throwable failure) {
+        // A future cannot be cancelled. Work that has timed out goes on, and would auto-commit behind the rollback.
+        if (failure instanceof TimeoutException) {
+            sever();
+        }
         if (isLost()) {
             return Future.failedFuture(failure);
         }

@@ -131,7 +131,8 @@ final class MySqlUpdates {
     }
 
     private static List<Object> copy(MySqlWrite write, Tuple parameters) {
-        if (Objects.requireNonNull(parameters, "parameters").size() != write.parameters()) {
+        // The parameters of other statements are not counted, so the server checks their number.
+        if (Objects.requireNonNull(parameters, "parameters").size() != write.parameters() && write.isPlain()) {
             throw new IllegalArgumentException("the statement needs " + write.parameters() + " parameters, but got "
                     + parameters.size() + ": " + FencingGuardException.excerpt(write.sql()));
         }

@@ -9,6 +9,7 @@ import io.vertx.pgclient.PgConnection;
 import io.vertx.pgclient.PgNotice;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -108,6 +109,10 @@ final class PgSession extends ClientSession {
 
     /** Rolls back the transaction. The client sends in order, so the rollback follows all pending statements. */
     <T> Future<T> rollback(Throwable failure) {
+        // A future cannot be cancelled. Work that has timed out goes on, and would auto-commit behind the rollback.
+        if (failure instanceof TimeoutException) {
+            sever();
+        }
         if (!begun || isLost()) {
             return Future.failedFuture(failure);
         }

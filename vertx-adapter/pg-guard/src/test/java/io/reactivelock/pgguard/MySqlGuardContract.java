@@ -78,6 +78,14 @@ abstract class MySqlGuardContract {
     }
 
     @Test
+    @DisplayName("E5: a statement with a comment keeps its parameters")
+    void updatesWithAComment() {
+        String commented = "UPDATE account SET amount = amount + ? /* a fee */ WHERE id = ?";
+        assertThat(await(guard.update(resource, token, commented, Tuple.of(1, resource))))
+                .isOne();
+    }
+
+    @Test
     @DisplayName("E1: every form of write passes with the highest token, and none after a later advance over R2DBC")
     void rejectsStaleWrites() {
         List<Supplier<Future<?>>> writes = List.of(

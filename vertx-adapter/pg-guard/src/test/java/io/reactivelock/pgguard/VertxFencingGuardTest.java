@@ -37,6 +37,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,6 +95,30 @@ class VertxFencingGuardTest {
         assertThat(view.fenceOff(resource, token.value()).block(patience)).isTrue();
 
         assertThatThrownBy(() -> view.advance(resource, token).block(patience)).isInstanceOf(StaleTokenException.class);
+    }
+
+    @Test
+    void workThatHasTimedOutWritesNothingLater() { // E1
+        Promise<Void> slowStep = Promise.promise();
+        Promise<Void> ended = Promise.promise();
+        String insert = "INSERT INTO balance VALUES ('" + resource + "', 1, 0)";
+        Future<?> write = guard.write(
+                resource,
+                token,
+                connection -> connection
+                        .query("SELECT 1")
+                        .execute()
+                        .compose(first -> slowStep.future())
+                        .compose(slow -> connection.query(insert).execute())
+                        .onComplete(done -> ended.complete())
+                        .timeout(1, TimeUnit.MILLISECONDS));
+        assertThat(failure(write)).isInstanceOf(TimeoutException.class);
+
+        slowStep.complete();
+
+        await(ended.future());
+        assertThat(database.number("SELECT count(*) FROM balance WHERE resource = '" + resource + "'"))
+                .isZero();
     }
 
     private enum Kinds {
