@@ -49,7 +49,11 @@ final class MySqlTransaction implements TransactionSynchronization {
     }
 
     static boolean isNeededFor(ConnectionFactory connections) {
-        return DRIVERS.contains(connections.getMetadata().getName());
+        try {
+            return DRIVERS.contains(connections.getMetadata().getName());
+        } catch (UnsupportedOperationException noMetadata) { // a routing factory without a default target has none
+            return false;
+        }
     }
 
     /** Marks the current transaction unless it is marked, and registers it for Spring's callbacks. */
