@@ -126,7 +126,8 @@ record MySqlSession(
             borrowed.markUnusable();
             return Mono.empty();
         }
-        return send(MySqlTransaction.RESET);
+        // Work that an inner timeout has stopped can have sent a statement behind the first rollback.
+        return send(MySqlTransaction.ROLLBACK).then(send(MySqlTransaction.RESET));
     }
 
     private Mono<Void> send(String sql) {

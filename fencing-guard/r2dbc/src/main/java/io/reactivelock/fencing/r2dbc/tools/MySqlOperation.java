@@ -52,7 +52,7 @@ final class MySqlOperation implements Dialect.Operation {
         String what = "deletion of operations older than " + age;
         // skips locked rows, so that it waits neither for a running operation nor for a concurrent call
         String sql = """
-                DELETE done FROM (
+                /*M! SET STATEMENT sql_safe_updates = 0 FOR */ DELETE done FROM (
                     SELECT resource, operation FROM fencing_guard_operation FORCE INDEX (fencing_guard_operation_age)
                     WHERE done_at < UTC_TIMESTAMP(6) - INTERVAL %s SECOND
                     ORDER BY done_at LIMIT %s FOR UPDATE SKIP LOCKED

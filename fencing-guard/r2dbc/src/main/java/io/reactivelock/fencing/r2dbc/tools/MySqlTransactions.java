@@ -18,9 +18,14 @@ import reactor.core.publisher.Mono;
 
 /** The transactions and statements of the tools on MySQL and MariaDB. */
 final class MySqlTransactions {
-    private static final String LIMIT = "SET @fencing_guard_tool_wait = @@session.innodb_lock_wait_timeout,"
-            + " @@session.innodb_lock_wait_timeout = ";
-    private static final String GIVE_BACK = "SET @@session.innodb_lock_wait_timeout = @fencing_guard_tool_wait";
+    /** Calls can overlap in a caller's transaction. Only the first saves the session's value. */
+    private static final String SAVED =
+            "CAST(COALESCE(@fencing_guard_tool_wait, @@session.innodb_lock_wait_timeout) AS UNSIGNED)";
+
+    private static final String LIMIT =
+            "SET @fencing_guard_tool_wait = " + SAVED + ", @@session.innodb_lock_wait_timeout = ";
+    private static final String GIVE_BACK =
+            "SET @@session.innodb_lock_wait_timeout = " + SAVED + ", @fencing_guard_tool_wait = NULL";
 
     private final MySqlConnections connections;
     private final String limit;
