@@ -238,17 +238,6 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
-      <artifactId>fencing-guard-mysql-sql</artifactId>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-sqlserver</artifactId>
       <scope>test</scope>
       <exclusions>
@@ -335,6 +324,20 @@
                   <message>This machine has no MongoDB, so its locks were tried on an emulator, and no failover. CONTRIBUTING says how to get one.</message>
                   <files>
                     <file>${maven.multiModuleProjectDirectory}/target/missing/mongodb</file>
+                  </files>
+                </requireFilesDontExist>
+                <requireFilesDontExist>
+                  <level>WARN</level>
+                  <message>This machine has no MariaDB, so the tests on it were skipped. CONTRIBUTING says how to get one.</message>
+                  <files>
+                    <file>${maven.multiModuleProjectDirectory}/target/missing/mariadb</file>
+                  </files>
+                </requireFilesDontExist>
+                <requireFilesDontExist>
+                  <level>WARN</level>
+                  <message>This machine has no MySQL, so the tests on it were skipped. CONTRIBUTING says how to get one.</message>
+                  <files>
+                    <file>${maven.multiModuleProjectDirectory}/target/missing/mysql</file>
                   </files>
                 </requireFilesDontExist>
                 <requireFilesDontExist>

@@ -17,6 +17,11 @@
   </properties>
 
   <dependencies>
+    <!-- direct, so that it is as near as the older version that the user's driver brings -->
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>

@@ -9,6 +9,7 @@ import io.reactivelock.dynamodb.DynamoLockBackend;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.hazelcast.HazelcastLockBackend;
 import io.reactivelock.mongodb.MongoLockBackend;
+import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.quorum.*;
 import io.reactivelock.record.*;
