@@ -89,8 +89,10 @@ class MongoRecordStoreTest implements RecordStoreContract {
         documents.add(new Document("_id", prefix + "foreign"));
         documents.add(freeRecord(prefix + "last"));
         documents.add(new Document("_id", new Document("note", prefix)));
-        MongoFixture.get(Mono.from(
-                client.getDatabase("reactive_lock").getCollection("records").insertMany(documents)));
+        MongoFixture.get(Mono.from(client.getDatabase("reactive_lock")
+                .getCollection("records")
+                .withWriteConcern(WriteConcern.MAJORITY)
+                .insertMany(documents)));
         RecordListing listing = store.listing().orElseThrow();
 
         RecordListing.Page first = MongoFixture.get(untilAnswered(listing.list(prefix, null)));
