@@ -158,7 +158,7 @@ class RunTest {
     @Test
     @DisplayName("with --max, sends TERM, leaves the grace, and returns 124")
     void endsAtMax() {
-        String script = "trap 'sleep 0.3; echo clean >log; exit 0' TERM; sleep 300 & wait";
+        String script = "trap 'sleep 0.3; echo clean >log; exit 0' TERM; while :; do sleep 0.1; done";
 
         Call call = Call.run(scene.run(script, "--max", "3s", "--lease", "4m", "--grace", "2m"));
 
