@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.reactivelock.FencingToken;
@@ -23,11 +25,38 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 class WriteTest extends Shop {
     private static final String SETTINGS = "SELECT CONCAT_WS(' ', CONNECTION_ID(), @@autocommit, @@wait_timeout,"
             + " @@innodb_lock_wait_timeout, @fencing_guard_check IS NULL)";
+
+    @Test
+    @DisplayName("G7: the guard's own calls leave no prepared statement on the server")
+    void preparesNothing() {
+        ConnectionPool single = new ConnectionPool(
+                ConnectionPoolConfiguration.builder(ConnectionFactories.get(database.r2dbcMariadbUrl()))
+                        .initialSize(0)
+                        .maxSize(1)
+                        .build());
+        try {
+            R2dbcFencingGuard alone = MySqlFencingGuard.create(single);
+            await(alone.advance(resource, token(2)));
+            await(alone.write(resource, token(2), this::increment));
+
+            Mono<String> prepared = on(
+                    single,
+                    connection -> Flux.from(connection
+                                    .createStatement("SHOW SESSION STATUS LIKE 'Com_stmt_prepare'")
+                                    .execute())
+                            .concatMap(result -> result.map(row -> String.valueOf(row.get(1, String.class))))
+                            .single());
+            assertThat(await(prepared)).isEqualTo("0");
+        } finally {
+            single.dispose();
+        }
+    }
 
     @Test
     @DisplayName("E1, E8: a write needs a fence, and a token that is not below it")

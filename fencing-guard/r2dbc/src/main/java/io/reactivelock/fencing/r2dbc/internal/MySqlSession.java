@@ -63,7 +63,8 @@ record MySqlSession(
 
     /** Commits a transaction of {@link MySqlFence#begin}. Only the procedure's own row confirms the commit. */
     Mono<Void> commitGuarded(String what) {
-        return send(connection -> Results.only(connection.createStatement(MySqlFence.COMMIT), String.class))
+        return send(connection ->
+                        Results.only(connection.createStatement(Results.unprepared(MySqlFence.COMMIT)), String.class))
                 .filter(MySqlFence.COMMITTED::equals)
                 .single()
                 .onErrorMap(e -> ofCommit(what, e))

@@ -20,7 +20,15 @@ public final class Results {
 
     /** Creates the statement of a call and binds its parameters. */
     public static Statement statement(Connection connection, FenceCall call) {
-        return bind(connection.createStatement(call.sql()), call);
+        return bind(connection.createStatement(unprepared(call.sql())), call);
+    }
+
+    /**
+     * Marks the call of a procedure as plain text. r2dbc-mariadb would prepare it on the server, where the statements
+     * of a busy guard pile up until the limit of the whole server is reached. (G7)
+     */
+    static String unprepared(String sql) {
+        return sql.startsWith("CALL ") ? "/*text*/ " + sql : sql;
     }
 
     /** Binds the parameters of a call after the user's parameters. */
