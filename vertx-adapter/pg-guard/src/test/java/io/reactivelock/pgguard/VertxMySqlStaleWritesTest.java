@@ -36,7 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("nightly")
 @Timeout(value = 20, unit = TimeUnit.MINUTES) // tens of thousands of writes, on a busy machine
 class VertxMySqlStaleWritesTest {
-    private static final int STALE_WRITES = Integer.getInteger("stale.writes", 5_000);
+    private static final int STALE_WRITES =
+            Integer.getInteger("stale.writes", Boolean.getBoolean("reactivelock.long") ? 5_000 : 1_000);
     private static final int WRITERS = 4;
     private static final String WRITE = "UPDATE stock SET seq = seq + 1, token = ? WHERE id = 1";
 
@@ -101,7 +102,7 @@ class VertxMySqlStaleWritesTest {
                         "CREATE TRIGGER history AFTER UPDATE ON stock FOR EACH ROW"
                                 + " INSERT INTO history VALUES (NEW.seq, NEW.token)");
         await(guard.advance("stock", current.get()));
-        BooleanSupplier goesOn = () -> stale.get() < staleWrites;
+        BooleanSupplier goesOn = () -> stale.get() < staleWrites || written.get() <= 100;
 
         List<Future<?>> all = new ArrayList<>();
         all.add(repeat(goesOn, () -> takeOver(guard, write)));

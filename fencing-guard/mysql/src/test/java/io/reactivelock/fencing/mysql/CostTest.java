@@ -27,7 +27,7 @@ import reactor.core.publisher.Mono;
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class CostTest {
     private static final int TURNS = 6;
-    private static final int WRITES = 500;
+    private static final int WRITES = Boolean.getBoolean("reactivelock.long") ? 500 : 50;
     private static final String SQL = "UPDATE stock SET quantity = quantity + 1 WHERE id = ?";
     private static final String LOCK_ONLY = """
             CREATE PROCEDURE fencing_guard_pass(

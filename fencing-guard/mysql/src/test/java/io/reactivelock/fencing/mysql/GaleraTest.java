@@ -16,6 +16,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("nightly")
 class GaleraTest {
+    private static final int WRITES = Boolean.getBoolean("reactivelock.long") ? 2_000 : 300;
+
     @RegisterExtension
     static final MySqlExtension GALERA = MySqlExtension.ofGalera();
 
@@ -32,7 +34,7 @@ class GaleraTest {
                 cluster.awaitReplication();
                 StaleWriteRace race = new StaleWriteRace(holders, successors);
 
-                StaleWriteRace.Tally guarded = race.untilLost(2_000);
+                StaleWriteRace.Tally guarded = race.untilLost(WRITES);
                 StaleWriteRace.Tally control = race.untilStale(StaleWriteRace.Form.LOCK_ONLY);
 
                 System.out.println("Galera: guard " + guarded + ", control " + control);

@@ -9,10 +9,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** 20,000 stale writes at each isolation level, on both servers. */
+/** Stale writes at each isolation level, on both servers. */
 @Tag("nightly")
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class ManyStaleWritesTest {
+    private static final int WRITES = Boolean.getBoolean("reactivelock.long") ? 20_000 : 500;
+
     @RegisterExtension
     static final MySqlExtension MARIADB = MySqlExtension.of(MySqlFlavour.MARIADB);
 
@@ -28,7 +30,7 @@ class ManyStaleWritesTest {
 
         @Override
         int writes() {
-            return 20_000;
+            return WRITES;
         }
     }
 
@@ -41,7 +43,7 @@ class ManyStaleWritesTest {
 
         @Override
         int writes() {
-            return 20_000;
+            return WRITES;
         }
     }
 }
