@@ -980,7 +980,7 @@
           <argLine>${blockhound.args} -XX:+UseSerialGC ${surefire.jit.args} ${surefire.module.args} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Xmx1g</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
-            <!-- notes for benchmarks/modules, which comes last -->
+            <!-- notes for reactive-lock/integration-tests/modules, which comes last -->
             <reactivelock.missing>${maven.multiModuleProjectDirectory}/target/missing</reactivelock.missing>
           </systemPropertyVariables>
           <properties>
@@ -1061,7 +1061,7 @@
   </build>
 
   <profiles>
-    <!-- -Dpublished leaves out what is not -->
+    <!-- -Dpublished leaves out these modules -->
     <profile>
       <id>benchmarks</id>
       <activation>
@@ -1071,6 +1071,7 @@
       </activation>
       <modules>
         <module>benchmarks</module>
+        <module>reactive-lock/integration-tests</module>
       </modules>
     </profile>
 

@@ -10,22 +10,15 @@
   <artifactId>benchmarks</artifactId>
   <packaging>pom</packaging>
   <name>Benchmarks</name>
-  <description>What judges the product; never published</description>
+  <description>Measurements and stress tests of the product; never published</description>
 
   <modules>
-    <module>releases</module>
     <module>model</module>
     <module>races</module>
     <module>demo</module>
     <module>chaos</module>
     <module>mutations</module>
-    <module>modules</module>
-    <module>pages</module>
-    <module>inbox</module>
-    <module>upgrades</module>
-    <module>compatibility</module>
     <module>speed</module>
-    <module>consumers</module>
   </modules>
 
   <properties>
@@ -42,11 +35,6 @@
 
   <dependencyManagement>
     <dependencies>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>benchmarks-releases</artifactId>
-        <version>${project.version}</version>
-      </dependency>
       <!-- where the R2DBC driver and the client of Vert.x meet -->
       <dependency>
         <groupId>com.ongres.scram</groupId>

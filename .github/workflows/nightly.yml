@@ -49,9 +49,9 @@ jobs:
           - name: old and new clients on one store
             minutes: 60
             run: >-
-              ./mvnw --batch-mode -pl benchmarks/upgrades -am test "-Dtest=**/upgrades/*Test" -Dsurefire.failIfNoSpecifiedTests=false
+              ./mvnw --batch-mode -pl reactive-lock/integration-tests/upgrades -am test "-Dtest=**/upgrades/*Test" -Dsurefire.failIfNoSpecifiedTests=false
               -Dreactivelock.mixed=true
-            keep: benchmarks/upgrades/target/surefire-reports/
+            keep: reactive-lock/integration-tests/upgrades/target/surefire-reports/
           - name: versions of Redis
             minutes: 90
             run: .ci/versions Redis
@@ -139,7 +139,7 @@ jobs:
       - run: echo "REACTIVELOCK_PGBOUNCER_EXECUTABLE=$(.ci/pgbouncer)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_DYNAMODB_EXECUTABLE=$(.ci/dynalite)" >> "$GITHUB_ENV"
       - run: echo "REACTIVELOCK_AZURITE_EXECUTABLE=$(.ci/azurite)" >> "$GITHUB_ENV"
-      # only the whole build runs benchmarks/inbox; a failed download fails here, and skips no test
+      # only the whole build runs reactive-lock/integration-tests/pages; a failed download fails here, and skips no test
       - if: contains(matrix.run, '-Dnightly')
         run: |
           kafka=$(.ci/kafka)

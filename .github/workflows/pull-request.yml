@@ -99,5 +99,5 @@ jobs:
           echo 'REACTIVELOCK_REDIS_EXECUTABLE=C:\Program Files\Memurai\memurai.exe' >> "$GITHUB_ENV"
       - shell: bash
         run: >-
-          ./mvnw --batch-mode -Dquick -DexcludedGroups=none -Dflatten.skip=false -pl benchmarks/consumers -am verify
+          ./mvnw --batch-mode -Dquick -DexcludedGroups=none -Dflatten.skip=false -pl reactive-lock/integration-tests/consumers -am verify
           '-Dtest=io/reactivelock/consumers/*Test' -Dsurefire.failIfNoSpecifiedTests=false

@@ -21,7 +21,8 @@ const CONTENTS = {
   Reference: docs('options', 'observability', 'upgrading', 'spec'),
   Evidence: [
     ...docs('reliability'),
-    ...['speed', 'model', 'mutations', 'upgrades'].map((name) => `benchmarks/${name}/README.md`),
+    ...['speed', 'model', 'mutations'].map((name) => `benchmarks/${name}/README.md`),
+    'reactive-lock/integration-tests/upgrades/README.md',
   ],
   Project: [],
 }

@@ -27,7 +27,7 @@
         <artifactId>flatten-maven-plugin</artifactId>
         <configuration>
           <updatePomFile>true</updatePomFile>
-          <!-- benchmarks/consumers reads the pom from this place, even in a quick build -->
+          <!-- reactive-lock/integration-tests/consumers reads the pom from this place, even in a quick build -->
           <outputDirectory>${project.basedir}/target</outputDirectory>
           <pomElements>
             <distributionManagement>keep</distributionManagement>

@@ -1,0 +1,143 @@
+package io.reactivelock.consumers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import io.reactivelock.releases.Release;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.apache.maven.shared.invoker.MavenInvocationException;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+/**
+ * Each published artifact in a project of its own, and each pair that is used together. A project is called as its
+ * artifacts, joined by {@code +}; its program, if it has one, is in {@code src/test/programs}.
+ */
+@Tag("long")
+@DisplayName("A project with our artifacts alone")
+class ArtifactsTest {
+    private static final Path PROGRAMS = Path.of("src", "test", "programs");
+
+    /** Artifacts that do nothing without a backend, a framework or a compiler of their own. */
+    private static final List<String> IN_APPLICATIONS = List.of(
+            "reactive-lock-kotlin",
+            "reactive-lock-sql",
+            "reactive-lock-blocking",
+            "reactive-lock-spring-boot-autoconfigure",
+            "reactive-lock-spring-boot-starter",
+            "reactive-lock-spring-boot-test");
+
+    private static final List<String> NETWORKED = List.of(
+            "reactive-lock-redis",
+            "reactive-lock-postgresql",
+            "reactive-lock-etcd",
+            "reactive-lock-zookeeper",
+            "reactive-lock-azure-blob",
+            "reactive-lock-sqlserver",
+            "reactive-lock-mongodb",
+            "fencing-guard",
+            "vertx-adapter-pg-guard");
+
+    private static List<String> published;
+    private static List<String> projects;
+
+    @BeforeAll
+    static void resolve() throws IOException, MavenInvocationException {
+        published = UserProjects.published();
+        TreeSet<String> all = new TreeSet<>(published);
+        all.addAll(programs());
+        all.addAll(pairs());
+        projects = List.copyOf(all);
+        for (String project : projects) {
+            Path more = PROGRAMS.resolve(project).resolve("dependencies.xml");
+            UserProjects.writePom(project, Files.exists(more) ? Files.readString(more) : "");
+        }
+        UserProjects.resolve("artifacts", projects);
+    }
+
+    @Test
+    @DisplayName("is there for each of them, with a program")
+    void covers() throws IOException {
+        List<String> programs = programs();
+        assertThat(published)
+                .hasSizeGreaterThan(30)
+                .filteredOn(artifact -> !IN_APPLICATIONS.contains(artifact))
+                .allMatch(artifact -> programs.stream()
+                        .anyMatch(program -> List.of(program.split("\\+")).contains(artifact)));
+    }
+
+    @Test
+    @DisplayName("may import the BOM before or after any other, for it names our artifacts alone")
+    void bomHasNothingElse() throws IOException {
+        assertThat(UserProjects.groups()).containsExactly("io.reactivelock");
+    }
+
+    @TestFactory
+    @DisplayName("gets versions that fit together:")
+    Stream<DynamicTest> fits() {
+        return projects.stream()
+                .map(project -> dynamicTest(
+                        project,
+                        () -> assertThat(DependencyTree.conflicts(UserProjects.tree(project)))
+                                .isEmpty()));
+    }
+
+    @TestFactory
+    @Tag("nightly")
+    @DisplayName("runs:")
+    Stream<DynamicTest> runs() throws IOException {
+        return programs().stream()
+                .map(project -> dynamicTest(project, () -> {
+                    for (String program : versionsOf(project)) {
+                        assertThat(Program.of(project)
+                                        .environment(Servers.of(program))
+                                        .source("Main.java", program)
+                                        .run("Main"))
+                                .contains("held ");
+                    }
+                }));
+    }
+
+    /** Returns today's program of a project, and each released one that differs from it. */
+    private static Set<String> versionsOf(String project) throws IOException {
+        Path program = PROGRAMS.resolve(project).resolve("Main.java");
+        Set<String> versions = new TreeSet<>(Set.of(Files.readString(program)));
+        for (Release release : Release.values()) {
+            Path released = release.integrationTests("consumers").resolve(program);
+            if (Files.exists(released)) {
+                versions.add(Files.readString(released));
+            }
+        }
+        return versions;
+    }
+
+    private static List<String> programs() throws IOException {
+        try (Stream<Path> folders = Files.list(PROGRAMS)) {
+            return folders.map(it -> it.getFileName().toString()).sorted().toList();
+        }
+    }
+
+    /** Libraries that bring a network, in any order: Maven prefers the version that it meets first. */
+    private static List<String> pairs() {
+        List<String> pairs = new ArrayList<>();
+        for (String first : NETWORKED) {
+            for (String second : NETWORKED) {
+                if (!first.equals(second)) {
+                    pairs.add(first + "+" + second);
+                }
+            }
+        }
+        return pairs;
+    }
+}

@@ -1,0 +1,70 @@
+package io.reactivelock.releases;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The released commits, oldest first. Every compatibility test covers every constant.
+ *
+ * <p>The first call builds a release with its own poms. The result stays in Maven's local repository, because a commit
+ * never changes. Thread-safe, also across processes.
+ */
+public enum Release {
+    F91FA14(
+            "f91fa1497789a3801de6ffa890f88c64a01b6d5d",
+            "--projects=reactive-lock/redis,fencing-guard,vertx-adapter/vertx,vertx-adapter/mutiny"),
+    A3DCCAF("a3dccaf8312da3cf2a06a34a52e86168eff2713c"),
+    D148AB53("d148ab53ba240cabc5414ef3e23799c6aae09da3");
+
+    private final String commit;
+    private final String modules;
+
+    Release(String commit) {
+        this(commit, "--projects=!vertx-adapter/example,!reactive-lock/spring-boot/example");
+    }
+
+    Release(String commit, String modules) {
+        this.commit = commit;
+        this.modules = modules;
+    }
+
+    /** Returns the root of the checkout under test. */
+    public static Path checkout() {
+        return Baseline.CHECKOUT;
+    }
+
+    /** Returns the root of the released files. Callers must not change them. */
+    public Path sources() {
+        return baseline().sources();
+    }
+
+    /** Returns the released folder of a module of the integration tests. Early releases lack some modules. */
+    public Path integrationTests(String module) {
+        Path folder = sources().resolve("reactive-lock/integration-tests");
+        return (Files.exists(folder) ? folder : sources().resolve("benchmarks")).resolve(module);
+    }
+
+    /** Returns the published jars by artifact id. */
+    public Map<String, Path> jars() {
+        return baseline().jars();
+    }
+
+    /** Returns the jars of these artifacts, and their libraries in the released versions. */
+    public List<Path> classPath(String... artifacts) {
+        return Stream.of(artifacts).flatMap(baseline()::classPath).distinct().toList();
+    }
+
+    private Baseline baseline() {
+        return new Baseline(Baseline.LOCAL_REPOSITORY.resolve(".cache/reactive-lock"), commit, modules);
+    }
+
+    /** Returns the short commit id, as VERSIONING.md writes it. */
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
