@@ -21,5 +21,10 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-postgresql</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -19,6 +19,10 @@ record WriteStatement(String sql, int parameters, int condition) {
     private static final String UNFINISHED = "sql must close all quotes and comments";
     private static final int MOST_DIGITS = 5;
     private static final Set<String> OTHERS = Set.of("SELECT", "MERGE", "VALUES", "TABLE");
+    private static final Set<String> BEFORE_QUERY_NAME = Set.of("WITH", "RECURSIVE", ",");
+    private static final Set<String> BEFORE_QUERY = Set.of("AS", "MATERIALIZED");
+    private static final Set<String> QUERY_CLAUSES =
+            Set.of("SELECT", "TABLE", "UNION", "INTERSECT", "EXCEPT", "ORDER", "LIMIT", "OFFSET", "FETCH", "FOR");
 
     /**
      * @throws IllegalArgumentException if the SQL is not a single INSERT, UPDATE or DELETE without RETURNING
@@ -46,6 +50,11 @@ record WriteStatement(String sql, int parameters, int condition) {
         private String first = "";
         private String verb = "";
 
+        /** The last two tokens: a keyword or name in upper case, or else the token's first character. */
+        private String previous = "";
+
+        private String beforePrevious = "";
+
         Scanner(String sql) {
             this.sql = sql;
             this.text = sql.toCharArray();
@@ -62,7 +71,10 @@ record WriteStatement(String sql, int parameters, int condition) {
                     at++;
                 } else {
                     require(end < 0, "sql must be a single statement");
-                    token(c);
+                    String token = isStartOfWord(c) ? word() : sign(c);
+                    require(!makesConditionAQuery(token), "sql must have a condition after WHERE, and no query");
+                    beforePrevious = previous;
+                    previous = token;
                 }
             }
             require(depth == 0, "sql must close all parentheses");
@@ -77,7 +89,20 @@ record WriteStatement(String sql, int parameters, int condition) {
             return new WriteStatement(statement, parameters, where < 0 ? statement.length() : where);
         }
 
-        private void token(char c) {
+        /** Finds text that the server rejects as it is, but would run as a sub-select inside the fence's parentheses. */
+        private boolean makesConditionAQuery(String token) {
+            if (token.equals("(")) {
+                return beforePrevious.equals("WHERE") && previous.equals("VALUES");
+            }
+            return depth == 0
+                    && where >= 0
+                    && !verb.equals("INSERT")
+                    && (token.equals("WITH")
+                            ? previous.equals("WHERE")
+                            : QUERY_CLAUSES.contains(token) && !previous.equals("COLLATION"));
+        }
+
+        private String sign(char c) {
             switch (c) {
                 case '\'' -> skipLiteral();
                 case '"' -> at = after(sql.indexOf('"', at + 1));
@@ -94,16 +119,17 @@ record WriteStatement(String sql, int parameters, int condition) {
                 }
                 case 0 -> require(false, "sql must not contain NUL characters");
                 default -> {
-                    if (isStartOfWord(c)) {
-                        word();
-                    } else {
+                    at++;
+                    // the dot of a number qualifies no name
+                    while (isDigit(c) && at < text.length && (isDigit(text[at]) || text[at] == '.')) {
                         at++;
                     }
                 }
             }
+            return String.valueOf(c);
         }
 
-        private void word() {
+        private String word() {
             int start = at;
             while (at < sql.length() && isPartOfWord(sql.charAt(at))) {
                 at++;
@@ -111,14 +137,20 @@ record WriteStatement(String sql, int parameters, int condition) {
             String word = sql.substring(start, at).toUpperCase(Locale.ROOT);
             if (word.equals("E") && at < sql.length() && sql.charAt(at) == '\'') {
                 skipEscaped();
+            } else if (previous.equals(".") || (verb.isEmpty() && BEFORE_QUERY_NAME.contains(previous))) {
+                // a name, even if it is spelled like a keyword
+                return word.equals("RECURSIVE") ? word : "\"";
             } else if (depth == 0) {
                 keyword(word);
+            } else if (verb.isEmpty() && previous.equals("(") && BEFORE_QUERY.contains(beforePrevious)) {
+                require(!WRITES.contains(word) && !word.equals("MERGE"), "sql must not have a WITH that writes");
             }
+            return word;
         }
 
         private void keyword(String word) {
             first = first.isEmpty() ? word : first;
-            ofCursor |= word.equals("CURRENT");
+            ofCursor |= previous.equals("CURRENT") && word.equals("OF");
             if (word.equals("WHERE") && where < 0) {
                 // WHERE is reserved, so the first one outside parentheses belongs to the statement itself
                 where = at;

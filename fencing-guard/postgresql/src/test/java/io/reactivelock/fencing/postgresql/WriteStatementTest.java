@@ -25,6 +25,8 @@ class WriteStatementTest {
                 "INSERT INTO t SELECT a FROM u WHERE b IN (SELECT 1) | 0",
                 "WITH r AS (SELECT $1) DELETE FROM t USING r | 1",
                 "UPDATE t SET a = 'RETURNING' | 0",
+                "WITH RECURSIVE values (update) AS (SELECT $1) DELETE FROM t | 1",
+                "INSERT INTO t SELECT a FROM u WHERE b UNION SELECT $1 LIMIT 1 | 1",
             })
     void findsTheHighestParameter(String sql, int parameters) {
         assertThat(WriteStatement.parse(sql).sql()).isEqualTo(sql);
@@ -41,6 +43,11 @@ class WriteStatementTest {
                 "DELETE FROM t USING u WHERE a = 'WHERE' AND b; |` a = 'WHERE' AND b`",
                 "DELETE FROM t /* WHERE */ -- WHERE |``",
                 "UPDATE t SET \"where\" = 1 |``",
+                "UPDATE t SET a = t.where + t . returning WHERE t.limit |` t.limit`",
+                "UPDATE t SET a = 1. WHERE b |` b`",
+                "UPDATE t SET current = 1 WHERE values > 1 |` values > 1`",
+                "DELETE FROM t WHERE COLLATION FOR (a) = b |` COLLATION FOR (a) = b`",
+                "DELETE FROM t WHERE a::time with time zone = b |` a::time with time zone = b`",
             })
     void findsTheCondition(String sql, String condition) {
         WriteStatement statement = WriteStatement.parse(sql);
@@ -114,6 +121,12 @@ class WriteStatementTest {
                 "SELECT a FROM t FOR UPDATE",
                 "WITH r AS (DELETE FROM t) SELECT 1",
                 "MERGE INTO t USING u ON true WHEN MATCHED THEN UPDATE SET a = 1",
+                "WITH r AS MATERIALIZED (DELETE FROM t) DELETE FROM u",
+                "WITH update AS (SELECT 1) SELECT 1",
+                "DELETE FROM t WHERE SELECT true",
+                "DELETE FROM t WHERE VALUES (true)",
+                "DELETE FROM t WHERE WITH r AS (SELECT 1) (SELECT true)",
+                "DELETE FROM t WHERE (SELECT true) LIMIT 1",
                 "TRUNCATE t",
                 "DELETE FROM t; DELETE FROM u",
                 "DELETE FROM t RETURNING a",

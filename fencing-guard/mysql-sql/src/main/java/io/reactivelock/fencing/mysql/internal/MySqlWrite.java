@@ -8,6 +8,8 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,17 @@ public final class MySqlWrite {
     private static final Set<String> AFTER_TABLE = Set.of("SET", "WHERE", "ORDER", "LIMIT");
     private static final Set<String> NOT_ONE_TABLE =
             Set.of(",", "(", "JOIN", "STRAIGHT_JOIN", "USING", "IGNORE", "FOR");
+
+    /** The server rejects these words after WHERE, but would run them as a subquery inside the added parentheses. */
+    private static final Set<String> QUERY =
+            Set.of("SELECT", "WITH", "VALUES", "TABLE", "UNION", "INTERSECT", "EXCEPT", "FOR", "LOCK");
+
+    /** The quoted texts and comments of a statement, for each treatment of backslashes and executable comments. */
+    private static final List<Pattern> READINGS = Stream.of("", "'", "'\"")
+            .flatMap(escaping -> Stream.of("", "(?!M?!)").map(skipped -> reading(escaping, skipped)))
+            .toList();
+
+    private static final Pattern MALFORMED = Pattern.compile("['\"`]|\\\\(?!N)");
 
     /** Short, because drivers and servers read it for each write. The subquery's columns hide those of the user. */
     private static final String IS_CURRENT =
@@ -53,7 +66,7 @@ public final class MySqlWrite {
         this.tail = find(AFTER_CONDITION);
         this.parameters = parametersBefore(tokens.size());
         this.parametersBeforeCondition = parametersBefore(tail);
-        this.isPlain = writesOneTable() && (where == tokens.size() || where < tail - 1);
+        this.isPlain = writesOneTable() && find(QUERY) == tokens.size() && (where == tokens.size() || where < tail - 1);
         this.fenced = isPlain ? where(IS_CURRENT) : null;
     }
 
@@ -67,10 +80,42 @@ public final class MySqlWrite {
             throw rejected("must be an INSERT, REPLACE, UPDATE or DELETE", sql);
         }
         MySqlWrite write = new MySqlWrite(sql, tokens(sql));
-        if (write.find(Set.of(";", "RETURNING")) < write.tokens.size()) {
+        if (write.find(Set.of(";", "RETURNING")) < write.tokens.size()
+                || (write.tokens.isEmpty() && mayEndTransaction(sql))) {
             throw rejected("must be one statement without RETURNING", sql);
         }
         return write;
+    }
+
+    /**
+     * Tells whether a text without tokens continues with a statement that is no write, such as COMMIT. Some drivers
+     * send several statements at once. A reading with a stray quote or backslash counts only if all readings have one.
+     */
+    private static boolean mayEndTransaction(String sql) {
+        if (sql.indexOf(';') < 0) {
+            return false;
+        }
+        List<String> all = READINGS.stream()
+                .map(reading -> reading.matcher(sql).replaceAll(" "))
+                .toList();
+        List<String> wellFormed =
+                all.stream().filter(code -> !MALFORMED.matcher(code).find()).toList();
+        return (wellFormed.isEmpty() ? all : wellFormed)
+                .stream()
+                        .flatMap(code -> Stream.of(code.split(";", -1)).skip(1))
+                        .anyMatch(next -> !next.isBlank() && !START.matcher(next).lookingAt());
+    }
+
+    /**
+     * @param escaping the quotes in which a backslash escapes
+     * @param skipped the condition for the start of a comment that the server skips
+     */
+    private static Pattern reading(String escaping, String skipped) {
+        String quoted = Stream.of("'", "\"", "`")
+                .map(quote -> (escaping.contains(quote) ? "Q(?:[^Q\\\\]++|\\\\.)*+Q" : "Q[^Q]*+Q").replace("Q", quote))
+                .collect(Collectors.joining("|"));
+        return Pattern.compile(
+                quoted + "|/\\*" + skipped + ".*?(?:\\*/|\\z)|(?:#|--(?![^\\x00- ]))[^\\n]*+", Pattern.DOTALL);
     }
 
     public String sql() {
@@ -169,23 +214,24 @@ public final class MySqlWrite {
             int close = sql.indexOf(first, start + 1);
             return close < 0 || sql.substring(start, close).indexOf('\\') >= 0 ? -1 : close + 1;
         }
-        if ("\\#:[{\0".indexOf(first) >= 0
+        if ("\\#:[{".indexOf(first) >= 0
+                || (first < ' ' && (first < '\t' || first > '\r'))
                 || sql.startsWith("--", start)
                 || sql.startsWith("/*", start)
                 || sql.startsWith("//", start)) {
             return -1;
         }
         int end = start + 1;
-        while ((isInWord(first) || first == '?') && end < sql.length() && isInWord(sql.charAt(end))) {
+        while ((isInWord(first) || first == '?' || first == '@') && end < sql.length() && isInWord(sql.charAt(end))) {
             end++;
         }
         boolean isQualified = sql.startsWith("`", end) || sql.startsWith("`.", start - 1);
         return !isQualified && DOUBTFUL.matcher(sql).region(start, end).matches() ? -1 : end;
     }
 
-    /** Includes the dot and the at sign, so that {@code t.limit} and {@code @where} are not keywords. */
+    /** Includes the dot, so that {@code t.limit} is no keyword. An at sign can only start a word. */
     private static boolean isInWord(char c) {
-        return Character.isLetterOrDigit(c) || c > 127 || "_$.@".indexOf(c) >= 0;
+        return Character.isLetterOrDigit(c) || c > 127 || "_$.".indexOf(c) >= 0;
     }
 
     private IllegalArgumentException notPlain() {
