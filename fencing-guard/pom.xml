@@ -24,4 +24,19 @@
     <module>azure-blob</module>
     <module>sqlserver</module>
   </modules>
+
+  <profiles>
+    <!-- -Dpublished leaves these tests out -->
+    <profile>
+      <id>generated-tests</id>
+      <activation>
+        <property>
+          <name>!published</name>
+        </property>
+      </activation>
+      <modules>
+        <module>generated-tests</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

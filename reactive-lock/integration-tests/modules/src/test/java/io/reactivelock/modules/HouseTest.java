@@ -71,6 +71,7 @@ class HouseTest {
         boolean isPublished() {
             return !folder.startsWith("benchmarks")
                     && !folder.startsWith("reactive-lock/integration-tests")
+                    && !folder.endsWith("/generated-tests")
                     && !folder.endsWith("/example")
                     && !folder.endsWith("/command");
         }

@@ -103,7 +103,8 @@ public final class MySqlWrite {
         return (wellFormed.isEmpty() ? all : wellFormed)
                 .stream()
                         .flatMap(code -> Stream.of(code.split(";", -1)).skip(1))
-                        .anyMatch(next -> !next.isBlank() && !START.matcher(next).lookingAt());
+                        .anyMatch(
+                                next -> !next.isBlank() && !START.matcher(next).lookingAt());
     }
 
     /**

@@ -1,0 +1,164 @@
+package io.reactivelock.generated;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.r2dbc.spi.Result;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.MySqlServer;
+import io.reactivelock.testservers.PostgresServer;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.mysqlclient.MySQLBuilder;
+import io.vertx.mysqlclient.MySQLConnectOptions;
+import io.vertx.pgclient.PgBuilder;
+import io.vertx.pgclient.PgConnectOptions;
+import io.vertx.sqlclient.ClientBuilder;
+import io.vertx.sqlclient.Pool;
+import io.vertx.sqlclient.PoolOptions;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Supplier;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** An empty database or schema, with pools of a pair's driver. Inspections use JDBC, apart from the tested driver. */
+public final class Database implements AutoCloseable {
+    private final Pair pair;
+    private final Connection inspector;
+    private final String r2dbcUrl;
+    private final Supplier<ClientBuilder<Pool>> vertxClient;
+    private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
+
+    private Database(Pair pair, Connection inspector, String r2dbcUrl, Supplier<ClientBuilder<Pool>> vertxClient) {
+        this.pair = pair;
+        this.inspector = inspector;
+        this.r2dbcUrl = r2dbcUrl;
+        this.vertxClient = vertxClient;
+    }
+
+    public static Database create(Pair pair) throws SQLException {
+        return switch (pair.server()) {
+            case POSTGRESQL -> onPostgres(pair, PostgresServer.shared());
+            case MARIADB -> onMySql(pair, MySqlServer.shared(MySqlFlavour.MARIADB));
+            case MYSQL -> onMySql(pair, MySqlServer.shared(MySqlFlavour.MYSQL));
+        };
+    }
+
+    private static Database onPostgres(Pair pair, PostgresServer server) throws SQLException {
+        String schema = "generated_" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
+        String address = server.host() + ":" + server.port() + "/" + server.database();
+        PgConnectOptions options = new PgConnectOptions()
+                .setHost(server.host())
+                .setPort(server.port())
+                .setDatabase(server.database())
+                .setUser(server.username())
+                .setPassword(server.password())
+                .addProperty("search_path", schema);
+        Database database = new Database(
+                pair,
+                DriverManager.getConnection(
+                        "jdbc:postgresql://" + address + "?currentSchema=" + schema,
+                        server.username(),
+                        server.password()),
+                // by default, the driver keeps every statement prepared, and a long run has millions
+                server.r2dbcUrl() + (server.r2dbcUrl().contains("?") ? "&" : "?") + "schema=" + schema
+                        + "&preparedStatementCacheQueries=256",
+                () -> PgBuilder.pool().connectingTo(options));
+        database.execute("CREATE SCHEMA " + schema);
+        return database;
+    }
+
+    private static Database onMySql(Pair pair, MySqlServer server) throws SQLException {
+        MySqlDatabase database = server.newDatabase();
+        return new Database(
+                pair,
+                database.connect(),
+                pair.driver().equals("r2dbc-mysql") ? database.r2dbcMysqlUrl() : database.r2dbcMariadbUrl(),
+                () -> MySQLBuilder.pool().connectingTo(MySQLConnectOptions.fromUri(database.vertxUri())));
+    }
+
+    public Pair pair() {
+        return pair;
+    }
+
+    public Vertx vertx() {
+        return vertx;
+    }
+
+    /** Returns a pool of one connection, which starts its session with the given statement. */
+    public ConnectionPool r2dbcPool(String first) {
+        return new ConnectionPool(ConnectionPoolConfiguration.builder(new Prepared(first))
+                .initialSize(0)
+                .maxSize(1)
+                .build());
+    }
+
+    /** Returns a pool of one connection, which starts its session with the given statement. */
+    public Pool vertxPool(String first) {
+        return vertxClient
+                .get()
+                .with(new PoolOptions().setMaxSize(1))
+                .withConnectHandler(
+                        connection -> connection.query(first).execute().onSuccess(done -> connection.close()))
+                .using(vertx)
+                .build();
+    }
+
+    /** Runs statements in auto-commit, and returns the first column of their rows. */
+    public List<String> execute(String... statements) {
+        List<String> values = new ArrayList<>();
+        try (Statement statement = inspector.createStatement()) {
+            for (String sql : statements) {
+                if (statement.execute(sql)) {
+                    try (ResultSet rows = statement.getResultSet()) {
+                        while (rows.next()) {
+                            values.add(rows.getString(1));
+                        }
+                    }
+                }
+            }
+        } catch (SQLException e) {
+            throw new IllegalStateException("an inspection failed on " + pair, e);
+        }
+        return values;
+    }
+
+    @Override
+    public void close() throws SQLException {
+        inspector.close();
+        Patience.await("the end of Vert.x", vertx.close());
+    }
+
+    /** The driver's connections, after their first statement. A pool's own hook would run for each borrower. */
+    private final class Prepared implements ConnectionFactory {
+        private final ConnectionFactory driver = ConnectionFactories.get(r2dbcUrl);
+        private final String first;
+
+        Prepared(String first) {
+            this.first = first;
+        }
+
+        @Override
+        public Mono<? extends io.r2dbc.spi.Connection> create() {
+            return Mono.from(driver.create())
+                    .delayUntil(connection -> Flux.from(
+                                    connection.createStatement(first).execute())
+                            .concatMap(Result::getRowsUpdated));
+        }
+
+        @Override
+        public ConnectionFactoryMetadata getMetadata() {
+            return driver.getMetadata();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.reactivelock.generated;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A database product and a driver for it.
+ *
+ * @param driver the artifact of the driver
+ */
+public record Pair(Server server, String driver) {
+    public static final List<Pair> ALL = List.of(
+            new Pair(Server.POSTGRESQL, "r2dbc-postgresql"),
+            new Pair(Server.POSTGRESQL, "vertx-pg-client"),
+            new Pair(Server.MARIADB, "r2dbc-mariadb"),
+            new Pair(Server.MARIADB, "r2dbc-mysql"),
+            new Pair(Server.MARIADB, "vertx-mysql-client"),
+            new Pair(Server.MYSQL, "r2dbc-mariadb"),
+            new Pair(Server.MYSQL, "r2dbc-mysql"),
+            new Pair(Server.MYSQL, "vertx-mysql-client"));
+
+    public static Stream<Pair> of(Server server) {
+        return ALL.stream().filter(pair -> pair.server == server);
+    }
+
+    public boolean isPostgres() {
+        return server == Server.POSTGRESQL;
+    }
+
+    public boolean isVertx() {
+        return driver.startsWith("vertx");
+    }
+
+    @Override
+    public String toString() {
+        return server + " " + driver;
+    }
+}

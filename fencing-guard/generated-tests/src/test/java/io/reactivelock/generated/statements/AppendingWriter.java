@@ -1,0 +1,36 @@
+package io.reactivelock.generated.statements;
+
+import io.reactivelock.FencingToken;
+
+/** The control: a guard without a scanner, which appends its condition to the text. */
+record AppendingWriter(Writer session) implements Writer {
+    @Override
+    public void prepare(FencingToken token) {
+        session.prepare(token);
+    }
+
+    @Override
+    public long unguarded(Sql sql) {
+        return session.unguarded(sql);
+    }
+
+    @Override
+    public long update(FencingToken token, Sql sql) {
+        boolean isCurrent = !token.equals(Fuzzer.STALE);
+        long rows = unguarded(new Sql(sql.text() + " AND " + isCurrent, sql.values()));
+        if (rows == 0 && !isCurrent) {
+            throw new IllegalStateException("the token is stale");
+        }
+        return rows;
+    }
+
+    @Override
+    public long updateRows(FencingToken token, Sql sql) {
+        return update(token, sql);
+    }
+
+    @Override
+    public void close() {
+        session.close();
+    }
+}
