@@ -11,7 +11,10 @@ import java.util.Map;
 
 /** A MariaDB or MySQL process on a loopback port, with small buffers and without waiting for the disk. */
 record EmbeddedMySql(int port, ServerProcess process) {
-    /** @param scripts names and texts of programs that the server finds on its {@code PATH} */
+    /**
+     * @param scripts names and texts of programs that the server finds on its {@code PATH}; they accept
+     *     {@code --version}
+     */
     static EmbeddedMySql start(MySqlFlavour flavour, List<String> options, Map<String, String> scripts) {
         flavour.missingExecutable().ifPresent(reason -> {
             throw new IllegalStateException(reason);
@@ -23,6 +26,7 @@ record EmbeddedMySql(int port, ServerProcess process) {
             for (Map.Entry<String, String> script : scripts.entrySet()) {
                 Path file = Files.writeString(directory.resolve(script.getKey()), script.getValue());
                 Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+                UnpackedExecutable.awaitRunnable(file);
             }
             return launch(installation, directory, port, options);
         });

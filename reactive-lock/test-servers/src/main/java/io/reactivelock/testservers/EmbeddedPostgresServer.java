@@ -43,6 +43,7 @@ final class EmbeddedPostgresServer implements AutoCloseable {
     }
 
     private static EmbeddedPostgresServer start(int port, Map<String, String> settings) throws IOException {
+        PostgresBinaries.awaitRunnable();
         Path directory = Files.createTempDirectory("reactive-lock-postgres-");
         Path data = Files.createDirectory(directory.resolve("data"));
         boolean filled = PostgresTemplate.unpack(data);

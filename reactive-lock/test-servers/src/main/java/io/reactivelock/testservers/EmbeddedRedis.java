@@ -1,7 +1,5 @@
 package io.reactivelock.testservers;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -125,9 +123,7 @@ final class EmbeddedRedis implements AutoCloseable {
      * Asks the executable, because the server may require a password. It prints {@code Redis server v=6.2.11 sha=...}.
      */
     private static String nameAndVersion(Path executable) throws IOException {
-        Process process = new ProcessBuilder(executable.toString(), "--version").start();
-        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-        return output.replaceFirst("(?s)(\\S+) server v=(\\S+).*", "$1 $2");
+        return UnpackedExecutable.awaitRunnable(executable).replaceFirst("(?s)(\\S+) server v=(\\S+).*", "$1 $2");
     }
 
     String nameAndVersion() {

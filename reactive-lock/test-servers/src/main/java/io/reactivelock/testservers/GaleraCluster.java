@@ -22,7 +22,7 @@ public final class GaleraCluster implements AutoCloseable {
             #!/bin/sh
             set -e
             while [ $# -gt 0 ]; do
-              case $1 in --role) role=$2 ;; --address) target=$2 ;; --datadir) cd "$2" ;; esac
+              case $1 in --role) role=$2 ;; --address) target=$2 ;; --datadir) cd "$2" ;; --version) exit ;; esac
               shift
             done
             # ends with an error when the directory of a closed node is gone

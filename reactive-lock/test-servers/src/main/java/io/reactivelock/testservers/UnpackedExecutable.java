@@ -1,0 +1,39 @@
+package io.reactivelock.testservers;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.regex.Pattern;
+
+/**
+ * The first run of a program that this JVM has written. Linux refuses to run a file that is open for writing: "Text
+ * file busy". Closing the file is not enough, because a process that another thread starts meanwhile inherits the
+ * descriptor, and keeps it for a moment. After one run has succeeded, no such process is left.
+ */
+final class UnpackedExecutable {
+    /** ETXTBSY, as Java 17 and Java 25 report it. The text after the number depends on the locale. */
+    private static final Pattern BUSY = Pattern.compile("error(=|: )26\\b");
+
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private UnpackedExecutable() {}
+
+    /** Waits until the file can run, and returns its output for {@code --version}. */
+    static String awaitRunnable(Path file) throws IOException {
+        ProcessBuilder version = new ProcessBuilder(file.toString(), "--version").redirectErrorStream(true);
+        long start = System.nanoTime();
+        while (true) {
+            try (InputStream output = version.start().getInputStream()) {
+                return new String(output.readAllBytes(), UTF_8);
+            } catch (IOException e) {
+                if (!BUSY.matcher(String.valueOf(e.getMessage())).find()
+                        || System.nanoTime() - start > PATIENCE.toNanos()) {
+                    throw e;
+                }
+            }
+        }
+    }
+}
