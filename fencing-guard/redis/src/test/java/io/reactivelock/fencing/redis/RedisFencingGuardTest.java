@@ -94,8 +94,8 @@ class RedisFencingGuardTest implements RecordGuardContract {
             try (RedisServer server = RedisServer.start(setting);
                     StatefulRedisConnection<String, String> own = client.connect(RedisURI.create(server.uri()))) {
                 Mono<Void> advance = RedisFencingGuard.create(own.reactive()).advance("a", token(3));
-                if (setting.startsWith("min-replicas") && server.description().contains(" 6.2")) {
-                    advance.block(PATIENCE); // this version applies the setting to no script
+                if (setting.startsWith("min-replicas") && writesInScripts(own)) {
+                    advance.block(PATIENCE);
                     assertThat(own.sync().get("fence:{a}")).startsWith("3 ");
                     continue;
                 }
@@ -104,6 +104,16 @@ class RedisFencingGuardTest implements RecordGuardContract {
                                 FencingGuardException.class,
                                 e -> assertThat(e.kind()).hasToString("TRANSIENT"));
             }
+        }
+    }
+
+    /** Asks the server, because Redis ignores {@code min-replicas-to-write} in scripts before 6.2.7. */
+    private static boolean writesInScripts(StatefulRedisConnection<String, String> connection) {
+        try {
+            connection.sync().eval("return redis.call('SET', KEYS[1], 1)", ScriptOutputType.STATUS, "probe");
+            return true;
+        } catch (RedisCommandExecutionException refused) {
+            return false;
         }
     }
 

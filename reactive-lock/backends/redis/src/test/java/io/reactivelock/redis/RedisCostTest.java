@@ -7,6 +7,7 @@ import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lettuce.core.SetArgs;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
@@ -123,17 +124,19 @@ class RedisCostTest {
     }
 
     @Test
-    @DisplayName("D5: a held lock takes at most 220 bytes in Redis, and a released lock 160 (Redis 6.2: 120)")
+    @DisplayName("D5: a held lock takes at most 220 bytes in Redis, and a released lock 160")
     void memory() {
-
         String name = "order:".repeat(7);
         Holder holder = holder();
 
         fixture.tryAcquire(name, holder);
         assertThat(memory("lock:{" + name + "}")).isLessThanOrEqualTo(220);
         fixture.release(name, holder);
-        assertThat(memory("lock:{" + name + "}"))
-                .isLessThanOrEqualTo(server.description().contains(" 6.2") ? 120 : 160);
+        long released = memory("lock:{" + name + "}");
+
+        // Each version has its own overhead per key, so the tight bound is a plain string of 20 bytes on this server.
+        fixture.redis().set(fixture.lockKey(name), "x".repeat(20), SetArgs.Builder.px(RedisFixture.RETENTION));
+        assertThat(released).isLessThanOrEqualTo(160).isLessThanOrEqualTo(memory("lock:{" + name + "}"));
     }
 
     /** Measures the key under the default prefix instead of this test's. */

@@ -16,10 +16,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisCommandTimeoutException;
 import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.internal.ExceptionFactory;
 import io.reactivelock.Holder;
@@ -252,8 +254,8 @@ class RedisErrorsTest {
     void tooFewReplicas() {
         try (RedisServer server = RedisServer.start("min-replicas-to-write 1");
                 RedisFixture fixture = new RedisFixture(server)) {
-            if (server.description()
-                    .contains(" 6.2")) { // Redis 6.2 ignores the setting in scripts, as docs/stores/redis.md says
+            // Redis ignores the setting in scripts before 6.2.7
+            if (runs(fixture, "return redis.call('SET', KEYS[1], 1)")) {
                 assertThat(fixture.tryAcquire("a", holder())).isInstanceOf(Granted.class);
             } else {
                 assertFails(fixture, TRANSIENT, "NOREPLICAS");
@@ -282,12 +284,12 @@ class RedisErrorsTest {
     void scriptsWithoutTime() {
         try (RedisServer server = RedisServer.start("lua-replicate-commands no");
                 RedisFixture fixture = new RedisFixture(server)) {
-            if (server.description().contains(" 6.")) {
+            // Redis ignores the setting since 7.0
+            if (runs(fixture, "redis.call('TIME') return redis.call('SET', KEYS[1], 1)")) {
+                assertThat(fixture.tryAcquire("a", holder())).isInstanceOf(Granted.class);
+            } else {
                 assertFails(fixture, PERMANENT, "lua-replicate-commands");
                 assertThat(fixture.redis().exists(fixture.lockKey("a"))).isZero();
-            } else {
-                // newer servers accept the setting, but ignore it
-                assertThat(fixture.tryAcquire("a", holder())).isInstanceOf(Granted.class);
             }
         }
     }
@@ -427,6 +429,16 @@ class RedisErrorsTest {
             fixture.backend.close().block(PATIENCE);
 
             assertFails(fixture, PERMANENT, "closed");
+        }
+    }
+
+    /** Asks the server whether it runs a script, because that differs even between patch releases. */
+    private static boolean runs(RedisFixture fixture, String script) {
+        try {
+            fixture.redis().eval(script, ScriptOutputType.STATUS, "probe");
+            return true;
+        } catch (RedisCommandExecutionException refused) {
+            return false;
         }
     }
 
