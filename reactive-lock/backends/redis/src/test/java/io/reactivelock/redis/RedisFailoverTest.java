@@ -27,10 +27,16 @@ import reactor.core.publisher.Mono;
 /** Behind Sentinel: the master changes while locks are held and waited for. */
 @Tag("long")
 class RedisFailoverTest {
+    /**
+     * Outlasts every wait of a test, because an election has no time limit: each failed round adds six seconds, and a
+     * sentinel that was kept from the processor for two seconds does nothing for thirty.
+     */
+    private static final Duration LEASE_TIME = Duration.ofMinutes(10);
+
     private static final LockRequest REQUEST = LockRequest.of("a")
-            .leaseTime(Duration.ofSeconds(20))
+            .leaseTime(LEASE_TIME)
             .renewalInterval(Duration.ofMillis(300))
-            .waitTime(PATIENCE);
+            .waitTime(LEASE_TIME);
 
     private final RedisClient admin = RedisClient.create();
     private RedisSentinel redis;
@@ -82,9 +88,9 @@ class RedisFailoverTest {
 
         RenewalProbe.await(held);
         assertThat(held.isValid()).isTrue();
-        await(
-                "the new master was told",
-                () -> master(m -> m.pttl("lock:{a}")) > RedisFixture.RETENTION.toMillis() + 19_000);
+        long justRenewed =
+                RedisFixture.RETENTION.plus(LEASE_TIME).minusSeconds(1).toMillis();
+        await("the new master was told", () -> master(m -> m.pttl("lock:{a}")) > justRenewed);
         assertThat(get(held.release())).isTrue();
         Lease next = get(waiting);
         assertThat(next.token().value()).isGreaterThan(held.token().value());

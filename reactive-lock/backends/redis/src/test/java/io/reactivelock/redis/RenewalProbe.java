@@ -14,9 +14,11 @@ final class RenewalProbe {
 
     private RenewalProbe() {}
 
-    /** Waits for the next successful renewal. */
+    /** Waits for the next successful renewal. A lost lease fails at once, so that it does not look like a hang. */
     static void await(Lease lease) {
+        Mono<String> ended = lease.lost().map(String::valueOf).defaultIfEmpty("released");
         next(lease)
+                .or(ended.flatMap(reason -> Mono.error(new AssertionError("the lease has ended: " + reason))))
                 .timeout(PATIENCE, Mono.error(() -> new AssertionError("no renewal within " + PATIENCE)))
                 .block();
     }
