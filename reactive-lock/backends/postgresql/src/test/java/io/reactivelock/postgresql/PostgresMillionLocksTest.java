@@ -21,10 +21,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Passes over a million rows. The tests bound the pages that a step reads, and only print its time. */
+/**
+ * Passes over 200,000 rows, or a million with {@code -Dreactivelock.long=true}. The tests bound the pages that a step
+ * reads, and only print its time.
+ */
 @Tag("nightly")
 class PostgresMillionLocksTest {
-    private static final int ROWS = 1_000_000;
+    private static final int ROWS = Boolean.getBoolean("reactivelock.long") ? 1_000_000 : 200_000;
     private static final int FULL_STEPS = ROWS / DirectorySql.ROWS_PER_STEP;
     private static final int EXPLAINED_EVERY = 20;
     private static final String PREFIX = "order:";
@@ -40,7 +43,7 @@ class PostgresMillionLocksTest {
     }
 
     @Test
-    @DisplayName("O2: steps stay short among a million free rows, even without statistics")
+    @DisplayName("O2: steps stay short among many free rows, even without statistics")
     void mostlyFree() {
         fixture.execute("ALTER TABLE reactive_lock SET (autovacuum_enabled = off)");
         loadLocks(1_000);
@@ -49,7 +52,7 @@ class PostgresMillionLocksTest {
     }
 
     @Test
-    @DisplayName("O2: steps stay short among a million held locks")
+    @DisplayName("O2: steps stay short among many held locks")
     void allHeld() {
         loadLocks(1);
         fixture.execute("ANALYZE reactive_lock");
@@ -58,7 +61,7 @@ class PostgresMillionLocksTest {
     }
 
     @Test
-    @DisplayName("O2: steps stay short among a million names with permits")
+    @DisplayName("O2: steps stay short among many names with permits")
     void permits() {
         fixture.execute("INSERT INTO reactive_lock_limit (name, permits) SELECT 'order:' || n, 2" + NUMBERS);
         fixture.execute("INSERT INTO reactive_lock_permit (holder, name, permits, token, ends)"
@@ -73,6 +76,9 @@ class PostgresMillionLocksTest {
         String held = "CASE WHEN n % " + heldEvery + " = 0 THEN ";
         fixture.execute("INSERT INTO reactive_lock (name, token, holder, held_until) SELECT 'order:' || n, n, " + held
                 + "lpad(to_hex(n), 32, '0')::uuid END, " + held + "now() + interval '1 day' ELSE now() END" + NUMBERS);
+        // The control: a step that scanned the table would exceed the bound.
+        assertThat(pages(plan("SELECT count(held_until) FROM reactive_lock", List.of())))
+                .isGreaterThan(2L * DirectorySql.ROWS_PER_STEP);
     }
 
     private void pass(String title, LockBackend backend, DirectorySql sql, int heldEvery, int pagesPerRow) {
@@ -99,16 +105,10 @@ class PostgresMillionLocksTest {
     }
 
     private void explain(String title, DirectorySql sql, List<String> cursors, int pagesPerRow) {
-        PostgresConnections connections = new PostgresConnections(fixture.pool, fixture.factory(), PATIENCE);
         List<Double> millis = new ArrayList<>();
         long mostPages = 0;
         for (int i = 0; i < cursors.size(); i += EXPLAINED_EVERY) {
-            SqlCall<String> call = new SqlCall<>(
-                    "",
-                    "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) " + sql.list(),
-                    List.of(PREFIX, cursors.get(i)),
-                    row -> row.get(0, String.class));
-            String plan = String.join("\n", get(connections.onPool(call)));
+            String plan = plan(sql.list(), List.of(PREFIX, cursors.get(i)));
             long pages = pages(plan);
             assertThat(pages).as(plan).isLessThan((pagesPerRow + 1L) * DirectorySql.ROWS_PER_STEP);
             assertThat(plan).doesNotContain("JIT:");
@@ -127,6 +127,12 @@ class PostgresMillionLocksTest {
                 millis.size(),
                 mostPages,
                 millis.get(millis.size() / 2));
+    }
+
+    private String plan(String sql, List<Object> arguments) {
+        SqlCall<String> call = new SqlCall<>(
+                "", "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) " + sql, arguments, row -> row.get(0, String.class));
+        return String.join("\n", get(new PostgresConnections(fixture.pool, fixture.factory(), PATIENCE).onPool(call)));
     }
 
     /** Returns the pages of the plan's root, which include those of all other nodes. */

@@ -19,10 +19,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A pass over a million keys. Prints the number of steps and the server's CPU time. */
+/**
+ * A pass over 100,000 keys, or a million with {@code -Dreactivelock.long=true}. Prints the number of steps and the
+ * server's CPU time.
+ */
 @Tag("nightly")
 class RedisMillionLocksTest {
-    private static final int LOCKS = 1_000_000;
+    private static final int LOCKS = Boolean.getBoolean("reactivelock.long") ? 1_000_000 : 100_000;
     private static final int PER_LOAD = 20_000;
 
     /** SCAN finishes its last hash bucket, so a step can exceed its count by a few keys. */
@@ -40,7 +43,7 @@ class RedisMillionLocksTest {
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    @DisplayName("O2: a pass finds a million held locks in bounded steps, and none of a million free ones")
+    @DisplayName("O2: a pass finds all held locks of a huge store in bounded steps, and no free one")
     void million() {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
@@ -48,8 +51,8 @@ class RedisMillionLocksTest {
             token(fixture.tryAcquire("model", holder));
             load(fixture);
             assertThat(measure(fixture, "held", "n").cardinality()).isEqualTo(LOCKS);
-            assertThat(measure(fixture, "outside the prefix", "n999999").stream())
-                    .containsExactly(999_999);
+            assertThat(measure(fixture, "outside the prefix", "n" + (LOCKS - 1)).stream())
+                    .containsExactly(LOCKS - 1);
 
             assertThat(fixture.release("model", holder)).isTrue();
             load(fixture);
@@ -84,7 +87,8 @@ class RedisMillionLocksTest {
         double cpu = cpuSeconds(fixture) - before;
         System.out.printf(
                 Locale.ROOT,
-                "A million keys, %s: %d steps of at most %d locks; server CPU %.2f ms per step, %.1f s per pass%n",
+                "%,d keys, %s: %d steps of at most %d locks; server CPU %.2f ms per step, %.1f s per pass%n",
+                LOCKS,
                 kind,
                 steps,
                 largest,

@@ -29,12 +29,15 @@ import reactor.core.publisher.Flux;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Asserts sizes and counts. It only prints the times, because they depend on the machine. */
+/**
+ * Asserts sizes and counts with 50,000 locks, or a million with {@code -Dreactivelock.long=true}. It only prints the
+ * times, because they depend on the machine.
+ */
 @Tag("nightly")
 @Isolated("turns the detection of buffer leaks off")
-@DisplayName("The page with a million locks in Redis")
+@DisplayName("The page with a huge store in Redis")
 class MillionLocksTest {
-    private static final int LOCKS = 1_000_000;
+    private static final int LOCKS = Boolean.getBoolean("reactivelock.long") ? 1_000_000 : 50_000;
     private static final int COPIES_PER_CALL = 50_000;
     private static final Duration LEASE_TIME = Duration.ofDays(1);
     private static final String COPY = """
@@ -80,7 +83,7 @@ class MillionLocksTest {
         }
     }
 
-    /** Copies a real lock inside the server, which is much faster than a million acquires. */
+    /** Copies a real lock inside the server, which is much faster than acquires. */
     private static void fill(LockBackend backend, RedisCommands<String, String> redis) {
         backend.tryAcquire(command("original")).block(PATIENCE);
         String[] original = {redis.keys("*original*").get(0)};
