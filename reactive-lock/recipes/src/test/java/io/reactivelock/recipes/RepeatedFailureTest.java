@@ -15,7 +15,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 import reactor.util.Logger;
 
 class RepeatedFailureTest {
-    private static final Throwable OUTAGE = new LockBackendException("a", Kind.TRANSIENT, "refused", null);
+    private final Throwable outage = new LockBackendException("a", Kind.TRANSIENT, "refused", null);
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final List<String> logged = new ArrayList<>();
@@ -31,7 +31,7 @@ class RepeatedFailureTest {
     void countsFailuresBetweenWarnings() {
         time.advanceTimeBy(Duration.ofHours(1));
         for (int i = 0; i < 4; i++) {
-            failures.warn("Job failed", OUTAGE);
+            failures.warn("Job failed", outage);
             time.advanceTimeBy(Duration.ofSeconds(20));
         }
 
@@ -44,8 +44,8 @@ class RepeatedFailureTest {
     @Test
     @DisplayName("G9: a failure after a success is logged at once, and a failure of the work with its stack trace")
     void startsAgainAfterASuccess() {
-        failures.warn("Job failed", OUTAGE);
-        failures.warn("Job failed", OUTAGE);
+        failures.warn("Job failed", outage);
+        failures.warn("Job failed", outage);
         failures.ended();
         failures.warn("Job failed", new IllegalStateException("bug"));
 

@@ -42,6 +42,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("A lock of LeaseLockRegistry")
+@SuppressWarnings("LockNotBeforeTry") // the tests call lock and unlock as separate steps
 class LeaseLockTest {
     private static final String NAME = "app:key";
 

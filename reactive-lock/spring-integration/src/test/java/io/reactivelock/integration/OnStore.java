@@ -52,6 +52,7 @@ import reactor.core.scheduler.Schedulers;
 
 /** Two instances of an application on a real store. A subclass chooses only the backend. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("LockNotBeforeTry") // the tests call lock and unlock as separate steps
 abstract class OnStore {
     private final AtomicInteger waitsOfSecond = new AtomicInteger();
     private Servers servers;
@@ -247,7 +248,8 @@ abstract class OnStore {
                 updates.add(threads.submit(() -> registry.executeLocked("counter", () -> {
                     int read = counter[0];
                     Thread.sleep(1);
-                    return counter[0] = read + 1;
+                    counter[0] = read + 1;
+                    return read + 1;
                 })));
             }
             for (Future<?> update : updates) {

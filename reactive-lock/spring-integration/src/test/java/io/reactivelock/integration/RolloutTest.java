@@ -41,6 +41,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 @DisplayName("A LeaseLockRegistry that also takes the lock of Spring's registry")
+@SuppressWarnings("LockNotBeforeTry") // the tests call lock and unlock as separate steps
 class RolloutTest {
     private static Servers servers;
     private static LettuceConnectionFactory redis;

@@ -32,7 +32,7 @@ class VertxMySqlGuardTest extends MySqlGuardContract {
     @DisplayName("The guard works without the PostgreSQL client and without R2DBC on the class path")
     void needsNoOtherClient() throws Exception {
         List<URL> path = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             if (!entry.contains("vertx-pg-client") && !entry.contains("r2dbc") && !entry.contains("scram")) {
                 path.add(Path.of(entry).toUri().toURL());
             }

@@ -74,7 +74,7 @@ class CostTest {
                 });
             }
             cpu.forEach((name, time) -> System.out.println(
-                    server.flavour() + ", " + name + ": " + time.toNanos() / 1_000 / (TURNS * WRITES) + " us"));
+                    server.flavour() + ", " + name + ": " + time.toNanos() / 1_000 / TURNS / WRITES + " us"));
             first.dispose();
             second.dispose();
         }

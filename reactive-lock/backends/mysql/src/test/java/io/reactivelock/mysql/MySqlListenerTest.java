@@ -92,7 +92,7 @@ class MySqlListenerTest {
     @DisplayName("F8: a client that no ring can reach logs this once")
     void warnsOnce() throws Exception {
         List<URL> path = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             path.add(Path.of(entry).toUri().toURL());
         }
         try (URLClassLoader loader =

@@ -8,6 +8,7 @@ import io.reactivelock.testservers.MovedEndpointContract;
 import io.reactivelock.testservers.PostgresCopy;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpProxy;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +61,7 @@ class PostgresMovedEndpointTest implements MovedEndpointContract {
             PostgresFixture.await(
                     "read-only",
                     () -> fixture.query("SHOW transaction_read_only").equals("on"));
-            return new InetSocketAddress("127.0.0.1", standby.port());
+            return new InetSocketAddress(InetAddress.getLoopbackAddress(), standby.port());
         }
 
         @Override

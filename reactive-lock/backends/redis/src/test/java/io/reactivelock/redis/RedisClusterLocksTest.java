@@ -167,8 +167,8 @@ class RedisClusterLocksTest {
     private static Flux<WaitSignal> signalsTo(Holder... waiters) {
         List<Holder> mine = List.of(waiters);
         return backend.signals()
-                .filter(signal -> !(signal instanceof WaitSignal.HandOff handOff && !mine.contains(handOff.holder())
-                        || signal instanceof WaitSignal.Turn turn && !mine.contains(turn.holder())))
+                .filter(signal -> !((signal instanceof WaitSignal.HandOff handOff && !mine.contains(handOff.holder()))
+                        || (signal instanceof WaitSignal.Turn turn && !mine.contains(turn.holder()))))
                 .distinctUntilChanged();
     }
 

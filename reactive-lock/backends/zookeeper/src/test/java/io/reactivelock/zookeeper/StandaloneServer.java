@@ -2,6 +2,7 @@ package io.reactivelock.zookeeper;
 
 import java.io.File;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.apache.zookeeper.server.DataNode;
 import org.apache.zookeeper.server.ServerCnxnFactory;
@@ -16,7 +17,7 @@ final class StandaloneServer {
 
     StandaloneServer(File directory) throws IOException, InterruptedException {
         server = new ZooKeeperServer(directory, directory, 60_000);
-        connections = ServerCnxnFactory.createFactory(new InetSocketAddress(HOST, 0), 0);
+        connections = ServerCnxnFactory.createFactory(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         connections.startup(server);
     }
 

@@ -203,7 +203,7 @@ class ZooKeeperDirectoryTest {
     @Test
     @DisplayName("O1: a silent server fails a call after the backend's session timeout, not after the longest one")
     void leavesASilentServer() throws IOException {
-        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName(StandaloneServer.HOST))) {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             ZooKeeperLockBackend operator = ZooKeeperLockBackend.create(
                             StandaloneServer.HOST + ":" + silent.getLocalPort())
                     .sessionTimeout(Duration.ofSeconds(1));

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Assumptions;
  * The addresses that programs ask for, each by an environment variable. A server starts when the first program needs
  * it.
  */
+@SuppressWarnings("ImmutableEnumChecker") // the suppliers have no state
 enum Servers {
     REDIS(Optional::empty, () -> RedisServer.shared().uri()),
     POSTGRESQL(Optional::empty, () -> PostgresServer.shared().r2dbcUrl()),

@@ -140,6 +140,7 @@ final class UserProjects {
      * @return what it prints, with {@code \n} between the lines
      */
     static String run(Path pom, Properties properties, List<String> arguments) throws MavenInvocationException {
+        @SuppressWarnings("JdkObsolete") // two threads append: Maven's output, and its errors
         StringBuffer output = new StringBuffer();
         Properties all = new Properties();
         all.putAll(properties);

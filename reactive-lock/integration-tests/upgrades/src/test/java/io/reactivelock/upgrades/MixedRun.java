@@ -52,7 +52,7 @@ record MixedRun(int processes, List<Long> values, List<Long> tokens) {
 
     private static List<Long> column(List<String> updates, int index) {
         return updates.stream()
-                .map(update -> Long.valueOf(update.split(" ")[index]))
+                .map(update -> Long.valueOf(update.split(" ", -1)[index]))
                 .toList();
     }
 

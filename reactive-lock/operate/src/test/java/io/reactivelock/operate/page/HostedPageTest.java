@@ -59,7 +59,7 @@ class HostedPageTest {
 
     @BeforeEach
     void startHost() throws IOException {
-        host = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+        host = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         host.createContext("/ops/locks", this::handle);
         host.createContext(
                 "/framing",

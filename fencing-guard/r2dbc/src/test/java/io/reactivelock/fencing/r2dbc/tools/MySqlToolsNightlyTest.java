@@ -12,7 +12,6 @@ import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import java.util.List;
-import java.util.function.Function;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -23,8 +22,6 @@ import reactor.core.publisher.Mono;
 /** The tools on the other pairs of server and driver, the cancels on all of them, and a cluster. */
 @Tag("nightly")
 class MySqlToolsNightlyTest {
-    private static final Function<MySqlDatabase, String> PREPARING =
-            database -> database.r2dbcMariadbUrl() + "&useServerPrepStmts=true";
 
     abstract static class WithCancels extends MySqlToolsContract {
         @Nested
@@ -53,7 +50,8 @@ class MySqlToolsNightlyTest {
 
         @Override
         MySqlToolDatabase database() {
-            return MySqlToolDatabase.on(SERVER.server(), PREPARING);
+            return MySqlToolDatabase.on(
+                    SERVER.server(), database -> database.r2dbcMariadbUrl() + "&useServerPrepStmts=true");
         }
     }
 

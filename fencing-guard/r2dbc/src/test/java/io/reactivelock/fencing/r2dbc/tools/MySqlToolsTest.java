@@ -34,7 +34,7 @@ class MySqlToolsTest extends MySqlToolsContract {
     @DisplayName("T1, T6, T8: every tool works without r2dbc-postgresql on the class path")
     void needsNoPostgresDriver() throws Exception {
         List<URL> path = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             if (!entry.contains("r2dbc-postgresql")) {
                 path.add(Path.of(entry).toUri().toURL());
             }

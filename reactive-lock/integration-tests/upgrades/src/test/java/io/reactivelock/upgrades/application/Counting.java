@@ -46,7 +46,7 @@ public final class Counting {
             List<String> updates = Files.readAllLines(Path.of(COUNTER));
             long value = updates.isEmpty()
                     ? 0
-                    : Long.parseLong(updates.get(updates.size() - 1).split(" ")[0]);
+                    : Long.parseLong(updates.get(updates.size() - 1).split(" ", -1)[0]);
             if (separate) {
                 // The control must lose an update on a machine of any speed.
                 awaitAllProcesses("read-" + round);

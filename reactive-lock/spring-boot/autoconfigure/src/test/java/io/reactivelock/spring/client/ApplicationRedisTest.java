@@ -105,7 +105,7 @@ class ApplicationRedisTest {
         bare.withBean(LettuceConnectionFactory.class, () -> lettuce("redis://redis.prod.example:6380"))
                 .run(goTo("redis.prod.example", 6380));
         // nothing is asked of such a factory, so an application without locks starts
-        bare.withBean(RedisConnectionFactory.class, unknown())
+        bare.withBean(RedisConnectionFactory.class, ApplicationRedisTest::unknown)
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(LockRedisClient.class));
     }
 
@@ -198,7 +198,8 @@ class ApplicationRedisTest {
 
         runner.withBean(LettuceConnectionFactory.class, () -> new LettuceConnectionFactory(servers))
                 .run(refused("static list of a master and its replicas", "spring.data.redis.sentinel"));
-        for (ApplicationContextRunner any : new ApplicationContextRunner[] {runner, withoutLettuce(unknown())}) {
+        for (ApplicationContextRunner any :
+                new ApplicationContextRunner[] {runner, withoutLettuce(ApplicationRedisTest::unknown)}) {
             any.withPropertyValues("spring.data.redis.masterreplica.nodes=one:1,two:2")
                     .run(refused("static list of a master and its replicas", "spring.data.redis.sentinel"));
         }
@@ -238,7 +239,7 @@ class ApplicationRedisTest {
     @Test
     @DisplayName("that spring.data.redis names, where the factory does not expose its address: standalone")
     void namedStandalone() {
-        withoutLettuce(unknown())
+        withoutLettuce(ApplicationRedisTest::unknown)
                 .withPropertyValues(
                         "spring.data.redis.url=rediss://me:secret@there:4321/5",
                         "spring.data.redis.timeout=7s",
@@ -258,7 +259,7 @@ class ApplicationRedisTest {
     @Test
     @DisplayName("that spring.data.redis names, where the factory does not expose its address: Sentinel")
     void namedSentinel() {
-        withoutLettuce(unknown())
+        withoutLettuce(ApplicationRedisTest::unknown)
                 .withPropertyValues(
                         "spring.data.redis.database=3",
                         "spring.data.redis.password=secret",
@@ -281,7 +282,7 @@ class ApplicationRedisTest {
     @Test
     @DisplayName("that spring.data.redis names, where the factory does not expose its address: Cluster")
     void namedCluster() {
-        withoutLettuce(unknown())
+        withoutLettuce(ApplicationRedisTest::unknown)
                 .withPropertyValues(
                         "spring.data.redis.username=me",
                         "spring.data.redis.password=secret",
@@ -297,15 +298,16 @@ class ApplicationRedisTest {
     @Test
     @DisplayName("and not to localhost where nothing names the address: the application does not start")
     void nothingNamed() {
-        withoutLettuce(unknown()).run(refused("does not expose its address", "spring.data.redis.url"));
-        withoutLettuce(unknown())
+        withoutLettuce(ApplicationRedisTest::unknown)
+                .run(refused("does not expose its address", "spring.data.redis.url"));
+        withoutLettuce(ApplicationRedisTest::unknown)
                 .withPropertyValues("spring.data.redis.timeout=7s")
                 .run(refused("does not expose its address", "spring.data.redis.url"));
         runner.withPropertyValues("spring.data.redis.client-type=jedis")
                 .withClassLoader(new FilteredClassLoader("redis.clients.jedis"))
                 .run(refused("has no Redis connection factory", "spring.data.redis.url"));
         // as from a container that a test has started
-        withoutLettuce(unknown())
+        withoutLettuce(ApplicationRedisTest::unknown)
                 .withBean(DataRedisConnectionDetails.class, () -> new DataRedisConnectionDetails() {
                     @Override
                     public Standalone getStandalone() {
@@ -343,8 +345,8 @@ class ApplicationRedisTest {
         return runner.withBean(RedisConnectionFactory.class, factory);
     }
 
-    private static Supplier<RedisConnectionFactory> unknown() {
-        return () -> (RedisConnectionFactory) Proxy.newProxyInstance(
+    private static RedisConnectionFactory unknown() {
+        return (RedisConnectionFactory) Proxy.newProxyInstance(
                 RedisConnectionFactory.class.getClassLoader(),
                 new Class<?>[] {RedisConnectionFactory.class},
                 (me, call, its) -> {

@@ -91,6 +91,7 @@ class FencedRepositoriesTest {
     }
 
     /** As of a stream. */
+    @SuppressWarnings("StreamToIterable") // the test needs a second iteration to fail
     private static <T> Iterable<T> onlyOnce(T element) {
         return Stream.of(element)::iterator;
     }

@@ -38,7 +38,7 @@ class MySqlAloneTest {
                 "CREATE TABLE item (sku varchar(40) PRIMARY KEY, units int NOT NULL)",
                 "INSERT INTO item VALUES ('a', 20)");
         List<URL> path = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             if (!entry.matches(".*(r2dbc-|reactive-lock-|backends.)postgresql.*")) {
                 path.add(Path.of(entry).toUri().toURL());
             }

@@ -8,16 +8,19 @@ import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -99,8 +102,9 @@ class PaymentCrashTest {
                             PaymentProcess.start("killed", postgres, toDatabase.port(), PaymentProcess.PATIENT);
                     TcpProxy toInstance = TcpProxy.to("127.0.0.1", killed.port())) {
                 // The last step comes first, so that each request finds the earlier gates open.
-                for (int i = Step.values().length - 1; i >= 0; i--) {
-                    Step step = Step.values()[i];
+                for (Step step : Stream.of(Step.values())
+                        .sorted(Comparator.reverseOrder())
+                        .toList()) {
                     int port = step == Step.DURING_THE_RESPONSE ? toInstance.port() : killed.port();
                     first.put(step, sendUpTo(gates.get(step), step.name(), port));
                     if (step != Step.BEFORE_THE_KEY) {
@@ -190,7 +194,7 @@ class PaymentCrashTest {
             String body = PaymentClient.body(order);
             Gate written = database.gate("survivor", Step.AFTER_THE_WRITE.event);
             written.shut();
-            try (Socket client = new Socket("127.0.0.1", survivor.port())) {
+            try (Socket client = new Socket(InetAddress.getLoopbackAddress(), survivor.port())) {
                 client.setSoTimeout((int) PATIENCE.toMillis());
                 client.getOutputStream()
                         .write(("POST /charges HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: \"" + order
