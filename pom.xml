@@ -132,6 +132,12 @@
 
     <!-- tags of tests that are left out; -Dquick adds one, and -Dnightly or -Dtest leave none -->
     <excludedGroups>nightly</excludedGroups>
+    <!-- tags of the tests that run in a JVM of their own, under BlockHound -->
+    <blocking.groups>blocking-calls</blocking.groups>
+    <!-- Tests provoke errors, whose logs would hide a real failure. The logs go beside the reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- phase of the jars through which modules share tests -->
+    <test-jar.phase>package</test-jar.phase>
     <!-- one JVM flag set for all tests; a module adds its own in surefire.module.args -->
     <surefire.module.args/>
     <!-- test JVMs are over before the second compiler has paid for itself; a run for hours takes it by -Dsurefire.jit.args= -->
@@ -965,6 +971,8 @@
             <configuration>
               <compilerArgs combine.children="append">
                 <arg>-Xdoclint:-missing</arg>
+                <!-- without NullAway: an unexpected null fails its test anyway -->
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:OFF -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.module.args}</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -979,10 +987,8 @@
           <!-- every buffer is watched; who used it last is not recorded (targetRecords), for that takes a quarter of the time -->
           <argLine>${blockhound.args} -XX:+UseSerialGC ${surefire.jit.args} ${surefire.module.args} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Xmx1g</argLine>
           <trimStackTrace>false</trimStackTrace>
-          <systemPropertyVariables>
-            <!-- notes for reactive-lock/integration-tests/modules, which comes last -->
-            <reactivelock.missing>${maven.multiModuleProjectDirectory}/target/missing</reactivelock.missing>
-          </systemPropertyVariables>
+          <!-- the logs have files of their own -->
+          <enableOutErrElements>false</enableOutErrElements>
           <properties>
             <configurationParameters>
               junit.jupiter.testmethod.order.default = org.junit.jupiter.api.MethodOrderer$Random
@@ -1018,7 +1024,7 @@
                 <include>**/*BlockingTest.java</include>
               </includes>
               <!-- and no other, where -Dtest takes the place of the line above -->
-              <groups>blocking-calls</groups>
+              <groups>${blocking.groups}</groups>
               <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             </configuration>
           </execution>
@@ -1075,35 +1081,20 @@
       </modules>
     </profile>
 
-    <!-- -Dnightly: every test, and the checks of Error Prone that find a test that cannot fail -->
+    <!-- programs that are built from the sources and never installed; -Dpublished=only leaves them out -->
     <profile>
-      <id>nightly</id>
+      <id>programs</id>
       <activation>
         <property>
-          <name>nightly</name>
+          <name>published</name>
+          <value>!only</value>
         </property>
       </activation>
-      <properties>
-        <excludedGroups>none</excludedGroups>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-testCompile</id>
-                <configuration>
-                  <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -XepDisableAllChecks -Xep:AssertionFailureIgnored:ERROR -Xep:AssertThrowsMultipleStatements:ERROR -Xep:CheckReturnValue:ERROR -Xep:DeadException:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:IdentityBinaryExpression:ERROR -Xep:MissingFail:ERROR -Xep:ReturnValueIgnored:ERROR -Xep:SelfAssertion:ERROR -Xep:TryFailThrowable:ERROR ${error-prone.module.args}</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
+      <modules>
+        <module>reactive-lock/command</module>
+        <module>reactive-lock/spring-boot/example</module>
+        <module>vertx-adapter/example</module>
+      </modules>
     </profile>
 
     <!-- -Dquick, for one change and one test: javac and JUnit, and nothing that only the whole build has to say -->
@@ -1150,7 +1141,7 @@
       </build>
     </profile>
 
-    <!-- -Dtest runs the tests that it names, whatever their tags. Must follow the profile "quick" to override it. -->
+    <!-- -Dtest runs the tests that it names, whatever their tags, and prints their logs. Must follow the profile "quick" to override it. -->
     <profile>
       <id>named-tests</id>
       <activation>
@@ -1159,8 +1150,129 @@
         </property>
       </activation>
       <properties>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <excludedGroups>none</excludedGroups>
       </properties>
+    </profile>
+
+    <!-- -Dnightly adds the tests with that tag. Must follow the profile "quick" to override it. -->
+    <profile>
+      <id>nightly</id>
+      <activation>
+        <property>
+          <name>nightly</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>none</excludedGroups>
+      </properties>
+    </profile>
+
+    <!-- -Dnightly=only, for .ci/nightly, leaves out all other tests -->
+    <profile>
+      <id>only-nightly</id>
+      <activation>
+        <property>
+          <name>nightly</name>
+          <value>only</value>
+        </property>
+      </activation>
+      <properties>
+        <groups>nightly</groups>
+        <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+        <blocking.groups>blocking-calls &amp; nightly</blocking.groups>
+      </properties>
+    </profile>
+
+    <!-- -Dpublished=only builds what users depend on. Tests are unbound, because a skipped goal still fetches their libraries. -->
+    <profile>
+      <id>only-published</id>
+      <activation>
+        <property>
+          <name>published</name>
+          <value>only</value>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <test-jar.phase>none</test-jar.phase>
+        <flatten.skip>false</flatten.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+              <execution>
+                <id>blocking-calls</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- -Dretest, for .ci/run, tests the classes of the last build again: no compiler, no linter, and reports of its own -->
+    <profile>
+      <id>retest</id>
+      <activation>
+        <property>
+          <name>retest</name>
+        </property>
+      </activation>
+      <properties>
+        <spotless.check.skip>true</spotless.check.skip>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.source.skip>true</maven.source.skip>
+        <surefire.reportNameSuffix>retest</surefire.reportNameSuffix>
+        <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.jetbrains.kotlin</groupId>
+              <artifactId>kotlin-maven-plugin</artifactId>
+              <configuration>
+                <skip>true</skip>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>compile</id>
+                  <phase>none</phase>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <!-- skipped, not unbound: without these phases Maven would look for the modules in the local repository -->
+            <configuration>
+              <skipMain>true</skipMain>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- Mutation testing, for benchmarks/mutations/pit. A module's profile adds the plugin and the minimum score. -->

@@ -33,7 +33,6 @@
     <module>recipes</module>
     <module>operate</module>
     <module>shedlock</module>
-    <module>command</module>
     <module>micrometer</module>
     <module>kotlin</module>
     <module>spring-boot</module>

@@ -22,6 +22,5 @@
     <module>idempotency</module>
     <module>mutiny</module>
     <module>mutiny-relocation</module>
-    <module>example</module>
   </modules>
 </project>

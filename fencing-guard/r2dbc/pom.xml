@@ -135,6 +135,7 @@
           <execution>
             <!-- the contract tests for guards over other drivers; they inspect PostgreSQL over R2DBC -->
             <id>contracts</id>
+            <phase>${test-jar.phase}</phase>
             <goals>
               <goal>test-jar</goal>
             </goals>

@@ -231,6 +231,10 @@
         <configuration>
           <flattenMode>bom</flattenMode>
           <updatePomFile>true</updatePomFile>
+          <!-- the properties are those of the build, and differ with its options -->
+          <pomElements>
+            <properties>remove</properties>
+          </pomElements>
         </configuration>
       </plugin>
     </plugins>

@@ -67,6 +67,7 @@
           <execution>
             <!-- Test helpers for other modules: results, BlockHound, native image hints and a scheduler. -->
             <id>shared-by-tests</id>
+            <phase>${test-jar.phase}</phase>
             <goals>
               <goal>test-jar</goal>
             </goals>

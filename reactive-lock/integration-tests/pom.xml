@@ -14,6 +14,7 @@
   <description>Tests of the repository and of what users build on it; never published</description>
 
   <modules>
+    <module>summary</module>
     <module>releases</module>
     <module>modules</module>
     <module>pages</module>

@@ -15,7 +15,6 @@
     <module>autoconfigure</module>
     <module>starter</module>
     <module>test</module>
-    <module>example</module>
   </modules>
 
   <properties>

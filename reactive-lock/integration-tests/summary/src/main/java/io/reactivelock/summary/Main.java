@@ -1,0 +1,37 @@
+package io.reactivelock.summary;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Reads the reports below a folder that were written since an instant.
+ *
+ * <pre>
+ * report  ROOT SINCE [PROBLEM...]   prints the summary; exits with 1 after a failure, a problem, or no test at all
+ * slowest ROOT SINCE                prints the slowest classes
+ * retest  ROOT SINCE                prints the module and the name of each class that needs a fetched server
+ * </pre>
+ */
+public final class Main {
+    private Main() {}
+
+    public static void main(String[] args) throws IOException {
+        if (args.length < 3) {
+            throw new IllegalArgumentException("The arguments must be a command, a folder and an instant.");
+        }
+        Summary summary = new Summary(Report.below(Path.of(args[1]), Instant.parse(args[2])));
+        List<String> problems = List.of(args).subList(3, args.length);
+        switch (args[0]) {
+            case "report" -> {
+                summary.report(problems).forEach(System.out::println);
+                System.exit(summary.isGreen() && problems.isEmpty() ? 0 : 1);
+            }
+            case "slowest" -> summary.slowest().forEach(System.out::println);
+            case "retest" -> summary.retest().forEach(System.out::println);
+            default ->
+                throw new IllegalArgumentException("The command must be report, slowest or retest, but was " + args[0]);
+        }
+    }
+}
