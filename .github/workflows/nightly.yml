@@ -21,10 +21,10 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - name: whole build with all tests
-            minutes: 90
-            run: ./mvnw --batch-mode --fail-at-end verify -Dnightly
-            keep: '**/target/surefire-reports/'
+          - name: nightly tests in their long forms
+            minutes: 120
+            run: .ci/nightly --batch-mode -Dreactivelock.long=true
+            keep: '**/surefire-reports/'
           - name: seeded bugs
             minutes: 60
             run: set -o pipefail; benchmarks/mutations/run | tee seeded-bugs.log
@@ -128,24 +128,10 @@ jobs:
           distribution: temurin
           java-version: '17'
           cache: maven
-      - run: echo "REACTIVELOCK_REDIS_EXECUTABLE=$(.ci/redis)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_MONGODB_EXECUTABLE=$(.ci/mongodb)" >> "$GITHUB_ENV"
       # .ci/mariadb checks Debian's signatures when it fetches a version
       - if: contains(matrix.run, 'MariaDB')
         run: sudo apt-get update && sudo apt-get install --yes debian-archive-keyring
-      - run: echo "REACTIVELOCK_MARIADB_EXECUTABLE=$(.ci/mariadb)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_MYSQL_EXECUTABLE=$(.ci/mysql)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_PGBOUNCER_EXECUTABLE=$(.ci/pgbouncer)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_DYNAMODB_EXECUTABLE=$(.ci/dynalite)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_AZURITE_EXECUTABLE=$(.ci/azurite)" >> "$GITHUB_ENV"
-      # only the whole build runs reactive-lock/integration-tests/pages; a failed download fails here, and skips no test
-      - if: contains(matrix.run, '-Dnightly')
-        run: |
-          kafka=$(.ci/kafka)
-          rabbitmq=$(.ci/rabbitmq)
-          echo "REACTIVELOCK_KAFKA_EXECUTABLE=$kafka" >> "$GITHUB_ENV"
-          echo "REACTIVELOCK_RABBITMQ_EXECUTABLE=$rabbitmq" >> "$GITHUB_ENV"
+      - run: REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6) .ci/fetch >> "$GITHUB_ENV"
       # the runner's image has Chrome and its driver; a missing driver fails here, and skips no test
       - run: test -x "$CHROMEWEBDRIVER/chromedriver"
       - run: echo "REACTIVELOCK_CHROMEDRIVER_EXECUTABLE=$CHROMEWEBDRIVER/chromedriver" >> "$GITHUB_ENV"

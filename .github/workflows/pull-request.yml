@@ -34,16 +34,8 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
           cache: maven
-      - run: echo "REACTIVELOCK_REDIS_EXECUTABLE=$(.ci/redis)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_MONGODB_EXECUTABLE=$(.ci/mongodb)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_MARIADB_EXECUTABLE=$(.ci/mariadb)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_MYSQL_EXECUTABLE=$(.ci/mysql)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_PGBOUNCER_EXECUTABLE=$(.ci/pgbouncer)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_DYNAMODB_EXECUTABLE=$(.ci/dynalite)" >> "$GITHUB_ENV"
-      - run: echo "REACTIVELOCK_AZURITE_EXECUTABLE=$(.ci/azurite)" >> "$GITHUB_ENV"
-      # at the end, so that one red module does not hide what the others have to say
-      - run: ./mvnw --batch-mode --fail-at-end verify
+      # the newest supported etcd, in place of Ubuntu's
+      - run: REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6) .ci/run
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
@@ -58,8 +50,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # the first compiles and lints the tests, the second does not even do that
-        skip: [skipTests, maven.test.skip]
+        # the README's command, and the usual ways to skip tests
+        options: ['-Dquick -Dpublished=only', '-Dpublished -DskipTests', '-Dmaven.test.skip']
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -70,7 +62,7 @@ jobs:
           distribution: temurin
           java-version: '17'
           cache: maven
-      - run: ./mvnw --batch-mode -D${{ matrix.skip }}=true -Dnightly install
+      - run: ./mvnw --batch-mode ${{ matrix.options }} install
 
   consumers:
     name: projects of users on ${{ matrix.os }}
