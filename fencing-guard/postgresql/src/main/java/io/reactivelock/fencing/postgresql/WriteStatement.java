@@ -9,7 +9,7 @@ import java.util.Set;
  * One INSERT, UPDATE or DELETE, parsed just enough to wrap it in another statement or to add a condition. The parser
  * finds the highest parameter and the WHERE, and verifies that the text is one complete statement without RETURNING.
  *
- * @param sql the statement, without a semicolon, and with a line feed at the end of each comment
+ * @param sql the statement, without a semicolon or an escaped quote, and with a line feed after each comment
  * @param parameters the highest parameter number, or 0 without parameters
  * @param condition the index after WHERE; the statement's length if it has no WHERE; -1 if no condition can be added
  *     (INSERT, a leading WITH, WHERE CURRENT OF)
@@ -197,9 +197,13 @@ record WriteStatement(String sql, int parameters, int condition) {
             at = after(quote);
         }
 
+        /** Doubles each escaped quote, because some drivers know no backslash when they scan for parameters. */
         private void skipEscaped() {
             at++;
             while (at < sql.length() && sql.charAt(at) != '\'') {
+                if (sql.startsWith("\\'", at)) {
+                    text[at] = '\'';
+                }
                 at += sql.charAt(at) == '\\' ? 2 : 1;
             }
             require(at < sql.length(), UNFINISHED);

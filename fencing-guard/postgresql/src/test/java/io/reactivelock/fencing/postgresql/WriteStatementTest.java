@@ -18,7 +18,6 @@ class WriteStatementTest {
                 "update t set a = $2 where b = $10 | 10",
                 "INSERT INTO t VALUES ('$3', \"$4\", $1) | 1",
                 "INSERT INTO t VALUES ('it''s $3', $1) | 1",
-                "INSERT INTO t VALUES (E'it\\'s $3', $1) | 1",
                 "INSERT INTO t VALUES ($$ $3 ' $$, $a$ $$ $4 $a$, $2) | 2",
                 "UPDATE t SET a$1 = b$2, c = $1 -- $9 | 1",
                 "UPDATE t /* $8 /* ' */ $9 */ SET a = 1 | 0",
@@ -104,6 +103,14 @@ class WriteStatementTest {
         assertThatThrownBy(() -> WriteStatement.parse("UPDATE t SET a = 'x\\', b = 'y'"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("backslash before a quote");
+    }
+
+    @Test
+    void doublesAnEscapedQuote() {
+        WriteStatement statement = WriteStatement.parse("INSERT INTO t VALUES (E'it\\'s $3\\\\', $1)");
+
+        assertThat(statement.sql()).isEqualTo("INSERT INTO t VALUES (E'it''s $3\\\\', $1)");
+        assertThat(statement.parameters()).isEqualTo(1);
     }
 
     @Test
