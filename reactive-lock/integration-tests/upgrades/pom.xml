@@ -35,6 +35,11 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-mysql</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-etcd</artifactId>
       <scope>test</scope>
     </dependency>
@@ -90,6 +95,16 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-operate</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>vertx-adapter-idempotency</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
       <scope>test</scope>
     </dependency>
@@ -111,6 +126,21 @@
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>aws-crt-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb</groupId>
+      <artifactId>r2dbc-mariadb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-mysql-client</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -1,7 +1,6 @@
 package io.reactivelock.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
 import io.reactivelock.releases.Release;
 import java.io.DataInputStream;
@@ -14,19 +13,37 @@ import java.util.List;
 import java.util.Map;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
+import java.util.stream.Stream;
 import javassist.bytecode.AccessFlag;
 import javassist.bytecode.ClassFile;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Compares the jars of the checkout with the jars of each release. */
+/**
+ * Compares the jars of the checkout with the jars of each release. The newest release has passed these tests, so it
+ * has the API of the earlier ones. Only the nightly run builds those.
+ */
 class ReleasedApiTest {
-    @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "F91FA14")
-    void publicApiStays(Release release) {
-        assertThat(ApiBreaks.since(release)).isEmpty();
+    @Nested
+    class NewestRelease extends Comparison {
+        @Override
+        Stream<Release> releases() {
+            return Stream.of(Release.newest());
+        }
+    }
+
+    @Nested
+    @Tag("nightly")
+    class EarlierReleases extends Comparison {
+        @Override
+        Stream<Release> releases() {
+            return Release.since(Release.A3DCCAF).filter(release -> release != Release.newest());
+        }
     }
 
     /** Also the control: the comparison finds real breaks. */
@@ -38,9 +55,43 @@ class ReleasedApiTest {
         assertThat(ApiBreaks.since(Release.F91FA14)).isNotEmpty().containsExactlyInAnyOrderElementsOf(known);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void artifactsStay(Release release) throws IOException {
+    @Test
+    void firstArtifactsStay() throws IOException {
+        assertArtifactsStay(Release.F91FA14);
+    }
+
+    @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+    abstract static class Comparison {
+        abstract Stream<Release> releases();
+
+        @ParameterizedTest
+        @MethodSource("releases")
+        void publicApiStays(Release release) {
+            assertThat(ApiBreaks.since(release)).isEmpty();
+        }
+
+        @ParameterizedTest
+        @MethodSource("releases")
+        void artifactsKeepTheirContents(Release release) throws IOException {
+            assertArtifactsStay(release);
+            for (Map.Entry<String, Path> released : release.jars().entrySet()) {
+                assertThat(CurrentJars.BY_ARTIFACT).containsKey(released.getKey());
+                assertThat(contents(CurrentJars.BY_ARTIFACT.get(released.getKey())))
+                        .as(released.getKey())
+                        .containsAll(contents(released.getValue()));
+            }
+        }
+
+        @ParameterizedTest
+        @MethodSource("releases")
+        void springPropertiesStay(Release release) throws IOException {
+            assertThat(springProperties(release.jars()))
+                    .contains("reactive-lock.defaults.lease-time")
+                    .isSubsetOf(springProperties(CurrentJars.BY_ARTIFACT));
+        }
+    }
+
+    private static void assertArtifactsStay(Release release) throws IOException {
         String bom = Files.readString(Release.checkout().resolve("reactive-lock/bom/pom.xml"));
 
         assertThat(bom).contains("<artifactId>reactive-lock-bom</artifactId>");
@@ -49,25 +100,6 @@ class ReleasedApiTest {
                 .map(artifact -> artifact.equals("vertx-adapter-mutiny") ? "reactive-lock-mutiny" : artifact)
                 .isSubsetOf(CurrentJars.BY_ARTIFACT.keySet())
                 .allMatch(artifact -> bom.contains("<artifactId>" + artifact + "</artifactId>"), "is in the BOM");
-    }
-
-    @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "F91FA14")
-    void artifactsKeepTheirContents(Release release) throws IOException {
-        for (Map.Entry<String, Path> released : release.jars().entrySet()) {
-            assertThat(CurrentJars.BY_ARTIFACT).containsKey(released.getKey());
-            assertThat(contents(CurrentJars.BY_ARTIFACT.get(released.getKey())))
-                    .as(released.getKey())
-                    .containsAll(contents(released.getValue()));
-        }
-    }
-
-    @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "F91FA14")
-    void springPropertiesStay(Release release) throws IOException {
-        assertThat(springProperties(release.jars()))
-                .contains("reactive-lock.defaults.lease-time")
-                .isSubsetOf(springProperties(CurrentJars.BY_ARTIFACT));
     }
 
     /** Returns the parts of a jar that users name: its module, its public types, and SQL files for migrations. */

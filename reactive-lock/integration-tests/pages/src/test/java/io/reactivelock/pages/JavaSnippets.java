@@ -138,7 +138,7 @@ final class JavaSnippets {
     }
 
     private static String packageOf(String page) {
-        return "pages." + page.replaceAll("\\W", "_");
+        return "pages.of_" + page.replaceAll("\\W", "_");
     }
 
     /** A source in memory, whose lines are those of its page. */

@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The released commits, oldest first. Every compatibility test covers every constant.
+ * The released commits, oldest first. Every compatibility test covers every constant. An id that starts with a
+ * digit gets the prefix {@code MAIN_}.
  *
  * <p>The first call builds a release with its own poms. The result stays in Maven's local repository, because a commit
  * never changes. Thread-safe, also across processes.
@@ -18,7 +19,11 @@ public enum Release {
             "f91fa1497789a3801de6ffa890f88c64a01b6d5d",
             "--projects=reactive-lock/redis,fencing-guard,vertx-adapter/vertx,vertx-adapter/mutiny"),
     A3DCCAF("a3dccaf8312da3cf2a06a34a52e86168eff2713c"),
-    D148AB53("d148ab53ba240cabc5414ef3e23799c6aae09da3");
+    D148AB53("d148ab53ba240cabc5414ef3e23799c6aae09da3"),
+    /** Leaves out the program {@code rlock}, which is no artifact. Its flags are compared as names. */
+    MAIN_0E56BB1B(
+            "0e56bb1bf5acc590b47dcf52048c79eb2111e5ba",
+            "--projects=!vertx-adapter/example,!reactive-lock/spring-boot/example,!reactive-lock/command");
 
     private final String commit;
     private final String modules;
@@ -30,6 +35,16 @@ public enum Release {
     Release(String commit, String modules) {
         this.commit = commit;
         this.modules = modules;
+    }
+
+    /** Returns the last release. */
+    public static Release newest() {
+        return values()[values().length - 1];
+    }
+
+    /** Returns that release and all later ones. */
+    public static Stream<Release> since(Release first) {
+        return Stream.of(values()).skip(List.of(values()).indexOf(first));
     }
 
     /** Returns the root of the checkout under test. */
@@ -65,6 +80,6 @@ public enum Release {
     /** Returns the short commit id, as VERSIONING.md writes it. */
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().replace("MAIN_", "").toLowerCase(Locale.ROOT);
     }
 }

@@ -3,6 +3,7 @@ package io.reactivelock.upgrades;
 import io.reactivelock.releases.JavaProgram;
 import io.reactivelock.releases.Release;
 import io.reactivelock.upgrades.application.Application;
+import io.reactivelock.upgrades.application.SqlApplication;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,11 +12,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** An application, compiled against one version of the library. */
-record ApplicationBuild(Class<? extends Application> type, JavaProgram program, List<Path> classPath) {
+record ApplicationBuild(Class<? extends Application> type, String main, JavaProgram program, List<Path> classPath) {
     private static final String PACKAGE = Application.class.getPackageName();
 
     static ApplicationBuild ofToday(Class<? extends Application> type, Path folder) throws IOException {
-        return compile(type, sources("Main"), JavaProgram.currentClassPath(), folder);
+        return compile(type, "Main", sources("Main"), JavaProgram.currentClassPath(), folder);
     }
 
     static ApplicationBuild of(Release release, Class<? extends Application> type, String[] artifacts, Path folder)
@@ -23,16 +24,26 @@ record ApplicationBuild(Class<? extends Application> type, JavaProgram program, 
         List<Path> sources = new ArrayList<>(sources("Scenario", "Counting"));
         if (release == Release.F91FA14) {
             sources.add(Path.of("src/test/programs/f91fa14/Main.java"));
-            return compile(type, sources, release.classPath("reactive-lock-redis", "fencing-guard"), folder);
+            return compile(type, "Main", sources, release.classPath("reactive-lock-redis", "fencing-guard"), folder);
         }
         sources.addAll(sources("Main", "Application", "GuardedApplication", type.getSimpleName()));
+        if (SqlApplication.class.isAssignableFrom(type)) {
+            sources.addAll(sources("SqlApplication"));
+        }
         List<Path> classPath = new ArrayList<>(release.classPath(artifacts));
         classPath.addAll(release.classPath("fencing-guard-core"));
-        // The DynamoDB modules leave the choice of an HTTP client to the application.
+        String main = "Main";
+        if (release.compareTo(Release.MAIN_0E56BB1B) >= 0) {
+            main = "OperatedMain";
+            sources.addAll(sources(main, "Operator", "Payments", "SqlApplication"));
+            classPath.addAll(release.classPath("reactive-lock-operate", "fencing-guard", "vertx-adapter-idempotency"));
+        }
+        // The modules leave the choice of DynamoDB's HTTP client and of the MySQL clients to the application.
         JavaProgram.currentClassPath().stream()
-                .filter(jar -> jar.getFileName().toString().matches("(aws-crt|crt-core)-.*"))
+                .filter(jar ->
+                        jar.getFileName().toString().matches("(aws-crt|crt-core|r2dbc-mariadb|vertx-mysql-client)-.*"))
                 .forEach(classPath::add);
-        return compile(type, sources, classPath, folder);
+        return compile(type, main, sources, classPath, folder);
     }
 
     private static List<Path> sources(String... classes) {
@@ -42,14 +53,14 @@ record ApplicationBuild(Class<? extends Application> type, JavaProgram program, 
     }
 
     private static ApplicationBuild compile(
-            Class<? extends Application> type, List<Path> sources, List<Path> classPath, Path folder)
+            Class<? extends Application> type, String main, List<Path> sources, List<Path> classPath, Path folder)
             throws IOException {
         Path classes = Files.createTempDirectory(folder, "classes");
-        return new ApplicationBuild(type, JavaProgram.compile(sources, classPath, classes), classPath);
+        return new ApplicationBuild(type, main, JavaProgram.compile(sources, classPath, classes), classPath);
     }
 
     ProcessBuilder command(String task, List<String> address) {
-        ProcessBuilder java = program.command(classPath, PACKAGE + ".Main", task, type.getName());
+        ProcessBuilder java = program.command(classPath, PACKAGE + "." + main, task, type.getName());
         java.command().addAll(address);
         return java;
     }

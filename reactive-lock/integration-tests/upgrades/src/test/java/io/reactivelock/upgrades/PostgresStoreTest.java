@@ -1,11 +1,7 @@
 package io.reactivelock.upgrades;
 
-import static io.reactivelock.upgrades.application.Scenario.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.releases.Release;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.upgrades.application.Application;
@@ -14,16 +10,14 @@ import io.reactivelock.upgrades.application.Scenario;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
-import reactor.core.publisher.Mono;
 
 /** Loads the recorded rows into the tables that the release's own SQL scripts create. */
 @DisplayName("PostgreSQL across releases")
-class PostgresStoreTest extends StoreContract<PostgresApplication> {
+class PostgresStoreTest extends SqlStoreContract<PostgresApplication> {
     /** The form of the long operation name in format 2. The upgrade from format 1 rewrites the name to it. */
     private static final String SHORTENED =
             "€".repeat(100) + "#df6ed670f6bcb6dd89bfb89d1bc9bec1082b4524da10e0854eb3d71b29e8a8be";
@@ -33,7 +27,7 @@ class PostgresStoreTest extends StoreContract<PostgresApplication> {
     private List<String> freshDefinitions;
 
     PostgresStoreTest() {
-        super("postgresql", PostgresApplication.class, "reactive-lock-postgresql", "fencing-guard");
+        super("postgresql", PostgresApplication.class, "reactive-lock-postgresql");
     }
 
     @BeforeAll
@@ -60,7 +54,7 @@ class PostgresStoreTest extends StoreContract<PostgresApplication> {
     @Override
     List<String> emptyStore() throws SQLException {
         tables.reset();
-        return List.of(server.r2dbcUrl());
+        return List.of(server.r2dbcUrl(), server.r2dbcUrl().replace("r2dbc:", ""));
     }
 
     @Override
@@ -71,6 +65,11 @@ class PostgresStoreTest extends StoreContract<PostgresApplication> {
     @Override
     void insert(List<String> row) throws SQLException {
         tables.insert(row);
+    }
+
+    @Override
+    void execute(String sql) throws SQLException {
+        tables.execute(sql);
     }
 
     @Override
@@ -101,58 +100,17 @@ class PostgresStoreTest extends StoreContract<PostgresApplication> {
                         "reactive-lock/backends/postgresql" + resources + "postgresql/reactive_lock.sql");
     }
 
-    /** An upgrade may add columns and rows. Every stored value stays, except for {@link #SHORTENED}. */
+    /** Every stored value stays, except for {@link #SHORTENED}. */
     @Override
-    void assertUpgraded(StoredState state) throws SQLException {
+    void assertUpgraded(StoredState state) throws Exception {
         assertThat(tables.definitions())
                 .as("the upgraded tables, compared with fresh ones")
                 .isNotEmpty()
                 .containsExactlyInAnyOrderElementsOf(freshDefinitions);
-        List<List<String>> upgraded = rows();
-        for (List<String> stored : state.rows()) {
-            List<String> expected = stored.stream()
-                    .map(cell -> cell.replace(Scenario.OPERATIONS.get(1), SHORTENED))
-                    .toList();
-            assertThat(upgraded)
-                    .filteredOn(row -> row.containsAll(expected))
-                    .as("the row %s after the upgrade", expected)
-                    .hasSize(1);
-        }
-    }
-
-    @Override
-    void check(String part, PostgresApplication today) throws Exception {
-        switch (part) {
-            case "fences" -> {
-                checkGuardTables(today.guard());
-                super.check(part, today);
-            }
-            case "results" ->
-                assertThat(Scenario.OPERATIONS)
-                        .map(operation -> today.remember(operation, "second"))
-                        .containsOnly("first");
-            case "row-fences" -> {
-                ScenarioChecks.assertStale(
-                        today.guard().advance(PostgresApplication.ACCOUNTS, "ada", Scenario.FLOOR), Scenario.TOKEN);
-                await(today.guard().advance(PostgresApplication.ACCOUNTS, "ada", Scenario.FENCE));
-            }
-            default -> super.check(part, today);
-        }
-    }
-
-    private void checkGuardTables(R2dbcFencingGuard guard) {
-        Function<String, String> run = operation ->
-                await(guard.writeOnce(Scenario.RESOURCE, Scenario.FENCE, operation, connection -> Mono.just("ran"))
-                        .defaultIfEmpty("skipped"));
-        assertThat(Scenario.OPERATIONS).map(run).as("done operations").containsOnly("skipped");
-        assertThat(run.apply("new")).isEqualTo("ran");
-
-        ScenarioChecks.assertStale(
-                guard.advance(Scenario.DELETED, new FencingToken(1, Scenario.HOLDER)), Scenario.FLOOR.value());
-        assertThatThrownBy(
-                        () -> tables.execute("UPDATE stock SET amount = 0"), "an unguarded write to an enforced table")
-                .isInstanceOfSatisfying(
-                        SQLException.class,
-                        refusal -> assertThat(refusal.getSQLState()).startsWith("FG"));
+        assertKeepsValues(state.rows().stream()
+                .map(row -> row.stream()
+                        .map(cell -> cell.replace(Scenario.OPERATIONS.get(1), SHORTENED))
+                        .toList())
+                .toList());
     }
 }

@@ -107,7 +107,7 @@ final class ScenarioChecks {
         return new AcquireCommand(name, newHolder(), Scenario.DAY, 0, 1, new Permits(count, 3));
     }
 
-    private static Holder newHolder() {
+    static Holder newHolder() {
         UUID id = UUID.randomUUID();
         return new Holder(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }

@@ -46,11 +46,7 @@ abstract class StoreContract<A extends Application> {
 
     /** Returns the releases that have data in this store. */
     Stream<Release> releases() {
-        return sinceSecondRelease();
-    }
-
-    private static Stream<Release> sinceSecondRelease() {
-        return Stream.of(Release.values()).filter(release -> release != Release.F91FA14);
+        return Release.since(Release.A3DCCAF);
     }
 
     /** Returns today's application for the data of that release. */
@@ -82,6 +78,8 @@ abstract class StoreContract<A extends Application> {
             case "notes" -> ScenarioChecks.notes(today.backend().notes().orElseThrow());
             case "permits" -> ScenarioChecks.permits(today.backend().permits().orElseThrow());
             case "fences" -> ScenarioChecks.fences((GuardedApplication) today);
+            case "operator-notes" -> OperatorChecks.notes(today);
+            case "revocation" -> OperatorChecks.revocation(today);
             default -> throw new IllegalArgumentException("No check for the part '" + part + "'");
         }
     }
@@ -121,7 +119,7 @@ abstract class StoreContract<A extends Application> {
 
     final List<ApplicationBuild> versions(Path folder) throws IOException {
         List<ApplicationBuild> builds = new ArrayList<>(List.of(ApplicationBuild.ofToday(application, folder)));
-        for (Release release : sinceSecondRelease().toList()) {
+        for (Release release : releases().filter(it -> it != Release.F91FA14).toList()) {
             builds.add(build(release, folder));
         }
         return builds;

@@ -8,12 +8,18 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.LockBackend;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Runs an application. The arguments are the task ({@code record} or {@code count}), the class and the address. */
 public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
+        run(arguments, application -> {});
+    }
+
+    /** @param recordMore stores data that needs a later API */
+    static void run(String[] arguments, Consumer<Application> recordMore) {
         try {
             Application application = Application.open(
                     Class.forName(arguments[1]).asSubclass(Application.class),
@@ -21,6 +27,7 @@ public final class Main {
             application.createSchema();
             if (arguments[0].equals("record")) {
                 record(application);
+                recordMore.accept(application);
             } else {
                 count(application);
             }

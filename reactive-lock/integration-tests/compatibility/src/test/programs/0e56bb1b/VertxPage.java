@@ -1,0 +1,2 @@
+// include docs/vertx.md:44
+// prints Sold: 1
