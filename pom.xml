@@ -378,6 +378,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>fencing-guard-sqlserver</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -940,7 +945,7 @@
             <arg>-Xlint:all,-processing,-classfile</arg>
             <arg>-Werror</arg>
             <arg>-Xdoclint:${doclint.groups}</arg>
-            <arg>-Xdoclint/package:-io.reactivelock.internal,-io.reactivelock.fencing.r2dbc.internal,-io.reactivelock.fencing.mysql.internal,-io.reactivelock.sql.internal,-io.reactivelock.blocking.internal,-io.reactivelock.idempotency.internal</arg>
+            <arg>-Xdoclint/package:-io.reactivelock.internal,-io.reactivelock.fencing.internal,-io.reactivelock.fencing.r2dbc.internal,-io.reactivelock.fencing.mysql.internal,-io.reactivelock.sql.internal,-io.reactivelock.blocking.internal,-io.reactivelock.idempotency.internal</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
           </compilerArgs>

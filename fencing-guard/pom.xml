@@ -15,6 +15,7 @@
     <module>core</module>
     <module>postgresql</module>
     <module>mysql-sql</module>
+    <module>protocol</module>
     <module>r2dbc</module>
     <module>mysql</module>
     <module>idempotency</module>

@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard-protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-sql</artifactId>
     </dependency>
     <!-- pins the tested versions of Reactor and Netty; otherwise an application gets the older ones of a driver -->

@@ -191,6 +191,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>fencing-guard-sqlserver</artifactId>
         <version>${project.version}</version>
       </dependency>

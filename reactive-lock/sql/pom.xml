@@ -8,8 +8,8 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>reactive-lock-sql</artifactId>
-  <name>Reactive Lock: R2DBC support</name>
-  <description>Internal connection handling of the R2DBC backends and guards</description>
+  <name>Reactive Lock: SQL support</name>
+  <description>Internal connection handling of the SQL backends and guards</description>
 
   <properties>
     <module.name>io.reactivelock.sql</module.name>
@@ -24,9 +24,16 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
+    <!-- Each user brings its own driver, and the Vert.x guard needs none. -->
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>r2dbc-postgresql</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>io.r2dbc</groupId>
       <artifactId>r2dbc-spi</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.projectreactor</groupId>

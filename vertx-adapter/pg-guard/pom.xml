@@ -29,6 +29,10 @@
       <artifactId>fencing-guard-mysql-sql</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard-protocol</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-pg-client</artifactId>
     </dependency>

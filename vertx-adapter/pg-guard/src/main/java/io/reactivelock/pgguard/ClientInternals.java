@@ -1,14 +1,17 @@
 package io.reactivelock.pgguard;
 
+import io.netty.channel.ChannelPipeline;
 import io.vertx.core.Context;
-import io.vertx.core.net.NetSocket;
+import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.internal.SqlConnectionInternal;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Facts and actions for which the SQL client has no public method. Reflection is needed because Vert.x 5.1 moved the
@@ -16,6 +19,14 @@ import java.util.Optional;
  */
 final class ClientInternals {
     private static final Logger LOG = System.getLogger(ClientInternals.class.getName());
+
+    /** A cache, because each call of the guard needs these methods. */
+    private static final ClassValue<Map<String, Method>> METHODS = new ClassValue<>() {
+        @Override
+        protected Map<String, Method> computeValue(Class<?> type) {
+            return new ConcurrentHashMap<>();
+        }
+    };
 
     private ClientInternals() {}
 
@@ -38,13 +49,21 @@ final class ClientInternals {
         }
     }
 
+    /** Returns the handlers of a connection's channel, if the client shows them. */
+    static Optional<ChannelPipeline> pipeline(SqlConnection connection) {
+        try {
+            return Optional.of(socket(connection).channelHandlerContext().pipeline());
+        } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
+            return Optional.empty();
+        }
+    }
+
     /**
      * Closes the socket behind a pooled connection. {@code close} would wait for replies, and return it to its pool.
      */
     static void closeSocket(SqlConnection connection) {
         try {
-            Object bare = bare(connection);
-            ((NetSocket) bare.getClass().getMethod("socket").invoke(bare)).close();
+            socket(connection).close();
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
             LOG.log(
                     Level.WARNING,
@@ -66,8 +85,23 @@ final class ClientInternals {
         }
     }
 
+    private static NetSocketInternal socket(SqlConnection connection) throws ReflectiveOperationException {
+        Object bare = bare(connection);
+        return (NetSocketInternal) method(bare.getClass(), "socket").invoke(bare);
+    }
+
     private static Object bare(SqlConnection connection) throws ReflectiveOperationException {
-        Method unwrap = SqlConnectionInternal.class.getMethod("unwrap");
-        return unwrap.getReturnType().getMethod("unwrap").invoke(unwrap.invoke(connection));
+        Method unwrap = method(SqlConnectionInternal.class, "unwrap");
+        return method(unwrap.getReturnType(), "unwrap").invoke(unwrap.invoke(connection));
+    }
+
+    private static Method method(Class<?> type, String name) throws NoSuchMethodException {
+        Map<String, Method> known = METHODS.get(type);
+        Method method = known.get(name);
+        if (method == null) {
+            method = type.getMethod(name);
+            known.put(name, method);
+        }
+        return method;
     }
 }

@@ -6,6 +6,9 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.SqlGuard;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.vertx.VertxLease;
 import io.reactivelock.vertx.VertxLockClient;
@@ -13,10 +16,13 @@ import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Tuple;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fencing guard on the Vert.x PostgreSQL or MySQL client, which rejects writes with stale tokens. It shares tables,
@@ -48,13 +54,12 @@ import java.util.function.Function;
  */
 public final class VertxFencingGuard {
     private final FencingGuardOptions options;
-    private final VertxHolders leases;
-    private final GuardedDatabase database;
+    private final HeldLeases leases = new HeldLeases();
+    private final SqlGuard<SqlConnection> guard;
 
     private VertxFencingGuard(Pool pool, FencingGuardOptions options, boolean isMySql) {
         this.options = Objects.requireNonNull(options, "options");
-        this.leases = new VertxHolders(options);
-        this.database = isMySql ? new MySqlGuard(pool, options, leases) : new PgGuard(pool, options, leases);
+        this.guard = new SqlGuard<>(pool, new Transactions<>(new ClientPool(pool, isMySql), options), leases);
     }
 
     /**
@@ -104,7 +109,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the schema is up to date
      */
     public Future<Void> createSchema() {
-        return database.createSchema();
+        return Futures.start(guard.createSchema());
     }
 
     /**
@@ -118,7 +123,7 @@ public final class VertxFencingGuard {
      * @return a future that completes if nothing is missing
      */
     public Future<Void> verifySchema() {
-        return database.verifySchema();
+        return Futures.start(guard.verifySchema());
     }
 
     /**
@@ -132,7 +137,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the table is protected
      */
     public Future<Void> enforce(String table, String resource) {
-        return database.enforce(table, resource);
+        return Futures.start(guard.enforce(table, resource));
     }
 
     /**
@@ -142,7 +147,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the protection is removed
      */
     public Future<Void> lift(String table) {
-        return database.lift(table);
+        return Futures.start(guard.lift(table));
     }
 
     /**
@@ -158,7 +163,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the advance is committed
      */
     public Future<Void> advance(String resource, FencingToken token) {
-        return database.advance(resource, token);
+        return Futures.start(guard.advance(resource, token));
     }
 
     /**
@@ -169,7 +174,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when all advances are committed
      */
     public Future<Void> advance(Map<String, FencingToken> tokens) {
-        return database.advance(tokens);
+        return Futures.start(guard.advance(tokens));
     }
 
     /**
@@ -185,7 +190,7 @@ public final class VertxFencingGuard {
      * @return true if the fence rejects these tokens, or false if the resource has no fence
      */
     public Future<Boolean> fenceOff(String resource, long upTo) {
-        return database.fenceOff(resource, upTo);
+        return Futures.start(guard.fenceOff(resource, upTo));
     }
 
     /**
@@ -196,7 +201,7 @@ public final class VertxFencingGuard {
      * @return the highest accepted token and its holder, or empty if the resource has no fence
      */
     public Future<Optional<FencingToken>> highestToken(String resource) {
-        return database.highestToken(resource);
+        return Futures.start(guard.highestToken(resource).singleOptional());
     }
 
     /**
@@ -219,8 +224,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the fence is locked
      */
     public Future<Void> check(SqlConnection connection, String resource, FencingToken token) {
-        Objects.requireNonNull(connection, "connection");
-        return database.check(connection, resource, token);
+        return Futures.start(guard.check(connection, resource, token));
     }
 
     /**
@@ -232,8 +236,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when all fences are locked
      */
     public Future<Void> check(SqlConnection connection, Map<String, FencingToken> tokens) {
-        Objects.requireNonNull(connection, "connection");
-        return database.check(connection, tokens);
+        return Futures.start(guard.check(connection, tokens));
     }
 
     /**
@@ -243,22 +246,25 @@ public final class VertxFencingGuard {
      * connection always returns to the pool before the result. If the connection is lost before the commit is sent,
      * nothing was written. If it is lost later, the outcome is unknown.
      *
+     * <p>The work's connection ends with the work's future. A statement that is executed later, as after a timeout with
+     * a fallback, fails with a permanent {@link FencingGuardException} and logs a warning. The commit waits for the
+     * statements that are still running, up to the reply timeout, and a failure interrupts them.
+     *
      * <p>The work must access the resource through the given connection. A nested guard call for the same resource
      * waits for this transaction, and fails only at the lock timeout. The guard cannot detect the nesting, because
      * futures carry no context.
      *
      * @param resource the resource to write
      * @param token the fencing token of the lease
-     * @param work the statements to run, one at a time. The work must not commit or close the connection. After a
-     *     failed statement, it may continue only after a rollback to a savepoint. {@link SqlConnection#transaction()}
-     *     does not see this transaction
+     * @param work the statements to run. After a failed statement, the work may continue only after a rollback to a
+     *     savepoint. Its connection refuses {@code begin()} and ignores {@code close()}, and {@link
+     *     SqlConnection#transaction()} does not see this transaction
      * @param <T> type of the value
      * @return the work's value
      */
     public <T> Future<T> write(
             String resource, FencingToken token, Function<? super SqlConnection, ? extends Future<T>> work) {
-        Objects.requireNonNull(work, "work");
-        return database.write(resource, token, work);
+        return Futures.start(guard.write(resource, token, null, Futures.work(work)));
     }
 
     /**
@@ -281,8 +287,8 @@ public final class VertxFencingGuard {
             FencingToken token,
             String operation,
             Function<? super SqlConnection, ? extends Future<T>> work) {
-        Objects.requireNonNull(work, "work");
-        return database.writeOnce(resource, token, operation, work);
+        Objects.requireNonNull(operation, "operation");
+        return Futures.start(guard.<T>write(resource, token, operation, Futures.work(work)).singleOptional());
     }
 
     /**
@@ -301,7 +307,7 @@ public final class VertxFencingGuard {
      * @return the number of rows written
      */
     public Future<Long> update(String resource, FencingToken token, String sql, Tuple parameters) {
-        return database.update(resource, token, sql, parameters);
+        return update(guard.update(resource, token, sql), sql, parameters);
     }
 
     /**
@@ -313,7 +319,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the columns exist
      */
     public Future<Void> fenceRows(RowFence rows) {
-        return database.fenceRows(rows);
+        return Futures.start(guard.fenceRows(rows));
     }
 
     /**
@@ -326,7 +332,7 @@ public final class VertxFencingGuard {
      * @return a future that completes when the advance is committed
      */
     public Future<Void> advance(RowFence rows, String key, FencingToken token) {
-        return database.advance(rows, key, token);
+        return Futures.start(guard.advance(rows, key, token));
     }
 
     /**
@@ -343,7 +349,7 @@ public final class VertxFencingGuard {
      * @return the number of rows written, which is 0 if the key has no row
      */
     public Future<Long> update(RowFence rows, String key, FencingToken token, String sql, Tuple parameters) {
-        return database.update(rows, key, token, sql, parameters);
+        return update(guard.update(rows, key, token, sql), sql, parameters);
     }
 
     /**
@@ -367,6 +373,19 @@ public final class VertxFencingGuard {
         Objects.requireNonNull(locks, "locks");
         Objects.requireNonNull(work, "work");
         return grant(locks, GrantRetry.first(request, options), work);
+    }
+
+    private static Future<Long> update(Update update, String sql, Tuple parameters) {
+        int size = Objects.requireNonNull(parameters, "parameters").size();
+        if (update.parameters() != size && update.parameters() != Update.UNCOUNTED) {
+            throw new IllegalArgumentException("the statement needs " + update.parameters() + " parameters, but got "
+                    + size + ": " + FencingGuardException.excerpt(sql));
+        }
+        List<@Nullable Object> values = new ArrayList<>(size);
+        for (int i = 0; i < size; i++) {
+            values.add(parameters.getValue(i));
+        }
+        return Futures.start(update.run().apply(new Update.Values(values, true)));
     }
 
     private <T> Future<T> grant(

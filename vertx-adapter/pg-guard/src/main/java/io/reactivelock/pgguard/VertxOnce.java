@@ -3,17 +3,15 @@ package io.reactivelock.pgguard;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.FenceCall;
-import io.reactivelock.fencing.postgresql.OperationLimits;
+import io.reactivelock.fencing.internal.SqlOnce;
+import io.reactivelock.fencing.internal.Transactions;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
@@ -35,23 +33,13 @@ import java.util.function.Function;
  * arguments throw. An error of the work rolls back and passes through, unless the connection was lost. That loss and
  * all other failures are a {@link FencingGuardException}; retry after an unknown outcome.
  *
- * <p>The work's future must succeed only after all its statements. A failure closes the connection, so that work which
- * is still running cannot write later. To limit the time, let the error of {@link Future#timeout} pass unchanged.
+ * <p>The work's connection ends with the work's future, as for {@link VertxFencingGuard#write}.
  */
 public final class VertxOnce {
-    /** The number of ids that one transaction deletes. */
-    private static final int BATCH = 1_000;
+    private final SqlOnce<SqlConnection> once;
 
-    private final Operations operations;
-    private final String consumer;
-    private final Duration replyTimeout;
-    private final Limits limits;
-
-    private VertxOnce(Operations operations, String consumer, Duration replyTimeout, Limits limits) {
-        this.operations = operations;
-        this.consumer = consumer;
-        this.replyTimeout = replyTimeout;
-        this.limits = limits;
+    private VertxOnce(SqlOnce<SqlConnection> once) {
+        this.once = once;
     }
 
     /**
@@ -88,16 +76,11 @@ public final class VertxOnce {
      * @return a new instance
      */
     public static VertxOnce createForMySql(Pool pool, String consumer, FencingGuardOptions options) {
-        return create(Objects.requireNonNull(pool, "pool"), consumer, options, true);
+        return create(pool, consumer, options, true);
     }
 
     private static VertxOnce create(Pool pool, String consumer, FencingGuardOptions options, boolean isMySql) {
-        Objects.requireNonNull(options, "options");
-        return new VertxOnce(
-                isMySql ? new MySqlOnce(pool, consumer, options) : new PgOnce(pool, consumer, options),
-                consumer,
-                options.replyTimeout(),
-                new Limits(options.lockTimeout(), PostgresFence.MAX_RESULT));
+        return new VertxOnce(new SqlOnce<>(new Transactions<>(new ClientPool(pool, isMySql), options), consumer, true));
     }
 
     /**
@@ -110,8 +93,7 @@ public final class VertxOnce {
      */
     @CheckReturnValue
     public VertxOnce maxWait(Duration value) {
-        OperationLimits.requireMaxWait(value, replyTimeout);
-        return new VertxOnce(operations, consumer, replyTimeout, new Limits(value, limits.maxResult()));
+        return new VertxOnce(once.maxWait(value));
     }
 
     /**
@@ -124,30 +106,19 @@ public final class VertxOnce {
      */
     @CheckReturnValue
     public VertxOnce maxResult(int value) {
-        OperationLimits.requireMaxResult(value);
-        return new VertxOnce(operations, consumer, replyTimeout, new Limits(limits.maxWait(), value));
+        return new VertxOnce(once.maxResult(value));
     }
 
     /**
      * Runs the work in a new transaction at READ COMMITTED, unless the operation is already done.
      *
      * @param operation the operation id, such as a message id: 1 to 512 characters, the same for each retry
-     * @param work runs statements on the connection; must not commit or close it
+     * @param work runs statements on the connection
      * @param <T> type of the value
      * @return the work's value after the commit, or empty if the operation was already done or the value is null
      */
     public <T> Future<Optional<T>> run(String operation, Function<? super SqlConnection, ? extends Future<T>> work) {
-        Objects.requireNonNull(work, "work");
-        AtomicReference<T> value = new AtomicReference<>();
-        return operations
-                .remember(
-                        operation,
-                        limits,
-                        connection -> start(work, connection).map(result -> {
-                            value.set(result);
-                            return Optional.<String>empty();
-                        }))
-                .map(stored -> Optional.ofNullable(value.get()));
+        return Futures.start(once.<T>run(operation, Futures.work(work)).singleOptional());
     }
 
     /**
@@ -159,22 +130,19 @@ public final class VertxOnce {
      */
     public Future<Optional<String>> remember(
             String operation, Function<? super SqlConnection, ? extends Future<String>> work) {
-        Objects.requireNonNull(work, "work");
-        return operations.remember(
-                operation, limits, connection -> start(work, connection).map(Optional::ofNullable));
+        return Futures.start(once.remember(operation, Futures.work(work)).singleOptional());
     }
 
     /**
      * Runs the work in the same kind of transaction as {@link #run}, for a message or request without an id. Each call
      * runs the work, so a retry after an unknown outcome can repeat its effect.
      *
-     * @param work runs statements on the connection; must not commit or close it
+     * @param work runs statements on the connection
      * @param <T> type of the value
      * @return the work's value after the commit
      */
     public <T> Future<T> runWithoutId(Function<? super SqlConnection, ? extends Future<T>> work) {
-        Objects.requireNonNull(work, "work");
-        return operations.withoutId(connection -> start(work, connection));
+        return Futures.start(once.runWithoutId(Futures.work(work)));
     }
 
     /**
@@ -185,7 +153,7 @@ public final class VertxOnce {
      * @return the number of deleted ids
      */
     public Future<Long> forget(Duration age) {
-        return inBatches(operations.forgetting(null, age, BATCH));
+        return Futures.start(once.forget(age));
     }
 
     /**
@@ -195,31 +163,6 @@ public final class VertxOnce {
      * @return the number of deleted ids
      */
     public Future<Long> forgetOwn(Duration age) {
-        return inBatches(operations.forgetting(consumer, age, BATCH));
-    }
-
-    private Future<Long> inBatches(FenceCall batch) {
-        Promise<Long> done = Promise.promise();
-        nextBatch(batch, 0, done);
-        return ClientSession.onCallersContext(done.future());
-    }
-
-    /** Completes one shared promise, because a chain of futures would grow with each batch. */
-    private void nextBatch(FenceCall batch, long before, Promise<Long> done) {
-        operations.forget(batch).onFailure(done::fail).onSuccess(deleted -> {
-            if (deleted < BATCH) {
-                done.complete(before + deleted);
-            } else {
-                nextBatch(batch, before + deleted, done);
-            }
-        });
-    }
-
-    /** Returns to the caller's context after the work, whose future may end on any thread. */
-    private static <T> Future<T> start(
-            Function<? super SqlConnection, ? extends Future<T>> work, SqlConnection connection) {
-        return ClientSession.onCallersContext(
-                Future.future(done -> Objects.requireNonNull(work.apply(connection), "the work returned no future")
-                        .onComplete(done)));
+        return Futures.start(once.forgetOwn(age));
     }
 }

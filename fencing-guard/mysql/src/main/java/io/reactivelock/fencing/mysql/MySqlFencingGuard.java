@@ -3,7 +3,7 @@ package io.reactivelock.fencing.mysql;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.fencing.r2dbc.internal.MySqlConnections;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.util.Objects;
 
 /**
@@ -47,7 +47,7 @@ public final class MySqlFencingGuard {
      * @throws IllegalArgumentException if the pool's metadata names neither MySQL nor MariaDB
      */
     public static R2dbcFencingGuard create(ConnectionFactory pool, FencingGuardOptions options) {
-        if (!MySqlConnections.isMySql(Objects.requireNonNull(pool, "pool"))) {
+        if (!R2dbcPool.isMySql(Objects.requireNonNull(pool, "pool"))) {
             throw new IllegalArgumentException("the metadata of the pool must name MySQL or MariaDB, but "
                     + pool.getClass().getName() + " does not");
         }

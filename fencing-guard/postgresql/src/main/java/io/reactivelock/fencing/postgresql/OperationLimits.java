@@ -65,7 +65,7 @@ public final class OperationLimits {
         return (age.compareTo(OLDEST) > 0 ? OLDEST : age.plusNanos(999_999_999)).toSeconds();
     }
 
-    static void requireAge(Duration age) {
+    private static void requireAge(Duration age) {
         if (age.toSeconds() < 1) {
             throw new IllegalArgumentException("age must be at least 1 second, but was " + age);
         }

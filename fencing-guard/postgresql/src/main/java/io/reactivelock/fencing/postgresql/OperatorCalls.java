@@ -29,7 +29,7 @@ public final class OperatorCalls {
     private static final String FENCE_OFF = "UPDATE fencing_guard SET token = " + IF_HIGHER + "token ELSE " + UP_TO
             + " END, holder = " + IF_HIGHER + "holder ELSE '" + FencingGuard.NOBODY + "' END, advanced_at = "
             + IF_HIGHER + "advanced_at ELSE pg_catalog.now() END" + OF_RESOURCE
-            + " AND " + FenceSql.limitLockWaits(parameter(3, "int4::pg_catalog.text"));
+            + " AND " + FenceFunction.limitLockWaits(parameter(3, "int4::pg_catalog.text"));
 
     /** A standby cannot assign a transaction id, so it fails as it does for a write. */
     private static final String HIGHEST = "SELECT CASE WHEN pg_catalog.pg_is_in_recovery()"

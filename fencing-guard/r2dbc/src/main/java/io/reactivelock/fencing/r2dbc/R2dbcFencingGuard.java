@@ -8,9 +8,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
-import io.reactivelock.fencing.r2dbc.internal.MySqlConnections;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.reactivestreams.Publisher;
@@ -57,11 +55,7 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * @return the guard
      */
     static R2dbcFencingGuard create(ConnectionFactory pool, FencingGuardOptions options) {
-        Objects.requireNonNull(pool, "pool");
-        Objects.requireNonNull(options, "options");
-        return MySqlConnections.isMySql(pool)
-                ? new MySqlGuard(pool, options)
-                : new DefaultR2dbcFencingGuard(pool, options);
+        return new DefaultR2dbcFencingGuard(pool, options);
     }
 
     /**
@@ -162,14 +156,18 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * statement on the server, and rolls back. It cannot stop a commit. The connection is always released. If the
      * connection is lost before the commit is sent, nothing was written. After that, the outcome is unknown.
      *
+     * <p>The work's connection ends with the work. A statement that is subscribed later, as after {@code cache()} or a
+     * detached {@code subscribe()}, fails with a permanent {@link FencingGuardException} and logs a warning. The commit
+     * waits for the statements that are still running, up to the reply timeout. The connection refuses to begin, commit
+     * or roll back, and ignores {@code close()}.
+     *
      * <p>The work must use the given connection for this resource. A nested {@code write}, {@code writeOnce},
      * {@code update} or {@code advance} of the same resource would wait for the outer transaction. The guard detects
      * this through the Reactor Context, and signals a permanent {@link FencingGuardException} at once.
      *
      * @param resource the resource to write
      * @param token the holder's fencing token
-     * @param work runs statements on the connection, one at a time; must not commit, close, or continue after a failed
-     *     statement
+     * @param work runs statements on the connection; must not continue after a failed statement
      * @param <T> type of the value
      * @return the work's value
      */

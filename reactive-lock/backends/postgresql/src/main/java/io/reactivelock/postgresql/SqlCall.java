@@ -1,6 +1,5 @@
 package io.reactivelock.postgresql;
 
-import io.r2dbc.postgresql.api.PostgresqlException;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.Readable;
@@ -8,9 +7,10 @@ import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BorrowedConnection;
+import io.reactivelock.sql.internal.PostgresMessages;
 import io.reactivelock.sql.internal.SqlValues;
+import io.reactivelock.sql.internal.StandbyWarning;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -26,10 +26,6 @@ import reactor.core.publisher.Mono;
  */
 record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? super Readable, ? extends T> reader)
         implements BackendCall<T> {
-    /** Success, warning and no data; every other class of SQLSTATE is an error. */
-    private static final Set<String> NOTICES = Set.of("00", "01", "02");
-
-    private static final String WARNING = "01000";
     private static final String BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
     /** Sends the statement and reads the whole reply, because only its end confirms the commit. */
@@ -73,26 +69,13 @@ record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? s
     /** Throws for a message that fails the call. {@code Result.flatMap} would subscribe once for each segment. */
     private boolean isRow(Result.Segment segment) {
         if (segment instanceof Result.Message message) {
-            String state = String.valueOf(message.sqlState());
-            if (!NOTICES.contains(state.substring(0, 2))) {
+            if (PostgresMessages.isError(message)) {
                 throw message.exception();
             }
-            if (state.equals(WARNING) && isAboutStandby(message)) {
+            if (StandbyWarning.matches(message.sqlState(), PostgresMessages.routine(message))) {
                 throw PostgresErrors.unconfirmed(what, message.message());
             }
         }
         return segment instanceof Result.RowSegment;
-    }
-
-    /**
-     * Returns whether the warning comes from the wait for a standby. Triggers and vacuum use the same SQLSTATE, and the
-     * text is translated, so the source routine decides. A warning without a source counts, to be safe.
-     */
-    private static boolean isAboutStandby(Result.Message warning) {
-        return !(warning.exception() instanceof PostgresqlException known)
-                || known.getErrorDetails()
-                        .getRoutine()
-                        .map("SyncRepWaitForLSN"::equals)
-                        .orElse(true);
     }
 }

@@ -33,6 +33,7 @@ class ArtifactsTest {
     private static final List<String> IN_APPLICATIONS = List.of(
             "reactive-lock-kotlin",
             "reactive-lock-sql",
+            "fencing-guard-protocol",
             "reactive-lock-blocking",
             "reactive-lock-spring-boot-autoconfigure",
             "reactive-lock-spring-boot-starter",

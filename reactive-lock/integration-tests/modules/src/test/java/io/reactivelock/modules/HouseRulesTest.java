@@ -6,6 +6,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -113,6 +114,7 @@ class HouseRulesTest {
                         "io.reactivelock.spi",
                         ENGINE,
                         "io.reactivelock.fencing",
+                        "io.reactivelock.fencing.internal",
                         "io.reactivelock.fencing.postgresql",
                         "io.reactivelock.fencing.r2dbc.."));
     }
@@ -217,6 +219,16 @@ class HouseRulesTest {
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.postgresql");
         needsOnly(
+                in("io.reactivelock.fencing.internal"),
+                "io.reactivelock",
+                "io.reactivelock.fencing",
+                "io.reactivelock.fencing.internal",
+                "io.reactivelock.fencing.postgresql",
+                "io.reactivelock.fencing.mysql.internal",
+                "io.reactivelock.sql.internal",
+                "reactor..",
+                "org.reactivestreams..");
+        needsOnly(
                 in("io.reactivelock.fencing.r2dbc.."),
                 "io.reactivelock",
                 "io.reactivelock.fencing..",
@@ -253,12 +265,16 @@ class HouseRulesTest {
                 .dependOnClassesThat()
                 .resideInAPackage("io.lettuce..")
                 .check(vertx);
-        needsNone(
-                in("io.reactivelock.pgguard"),
-                "io.r2dbc..",
-                "io.reactivelock.fencing.r2dbc..",
-                "reactor..",
-                "io.lettuce..");
+        needsNone(in("io.reactivelock.pgguard"), "io.r2dbc..", "io.reactivelock.fencing.r2dbc..", "io.lettuce..");
+        noMethods()
+                .that()
+                .arePublic()
+                .and()
+                .areDeclaredInClassesThat()
+                .arePublic()
+                .should()
+                .haveRawReturnType(resideInAPackage("reactor.."))
+                .check(in("io.reactivelock.pgguard"));
     }
 
     @Test

@@ -38,6 +38,8 @@ class HouseTest {
             DRIVERS,
             "fencing-guard-postgresql",
             DRIVERS,
+            "fencing-guard-protocol",
+            DRIVERS,
             "vertx-adapter",
             DRIVERS,
             "vertx-adapter-pg-guard",

@@ -29,6 +29,16 @@ public final class PooledConnections {
                 : factory;
     }
 
+    /** Returns a connection to its pool, or {@linkplain #discard discards} it, and then runs the callback. */
+    public static void giveBack(
+            Connection connection, boolean isUnusable, ReplyTimeouts timeouts, Context context, Runnable then) {
+        if (isUnusable) {
+            discard(connection, timeouts).subscribe(null, null, then, context);
+        } else {
+            close(connection, timeouts, context, then);
+        }
+    }
+
     /**
      * Closes a broken connection permanently. The driver's connection is closed first, so the pool drops it on its
      * return and resolves the host name again for the next one. Both steps run even after a cancel.
@@ -58,7 +68,7 @@ public final class PooledConnections {
      * <p>A driver's connection is closed on another thread. r2dbc-postgresql spins in {@code close()} until it has
      * stopped delivering buffered messages, so a close from within that delivery never returns.
      */
-    static void close(Connection connection, ReplyTimeouts timeouts, Context context, Runnable then) {
+    private static void close(Connection connection, ReplyTimeouts timeouts, Context context, Runnable then) {
         Mono<Void> close = ForcedClose.close(connection);
         Closing closing = new Closing(timeouts, then);
         (bare(connection) == connection ? close.subscribeOn(Schedulers.parallel()) : close)

@@ -1,4 +1,4 @@
-/** Connection handling that the R2DBC backends and guards share. This package is not API: it changes without notice. */
+/** Connection handling that the SQL backends and guards share. This package is not API: it changes without notice. */
 @NullMarked
 package io.reactivelock.sql.internal;
 

@@ -47,7 +47,7 @@ final class Exchange {
         this.outcome = requestContext.promise();
     }
 
-    /** The end of the time limit. Its type makes {@link VertxOnce} close the connection of the running work. */
+    /** The end of the time limit. */
     private static final class Late extends TimeoutException {
         private static final long serialVersionUID = 1L;
 

@@ -47,7 +47,7 @@ public final class MySqlArguments {
         return hex(resource);
     }
 
-    static void requireResource(String resource, FencingToken token) {
+    public static void requireResource(String resource, FencingToken token) {
         Objects.requireNonNull(token, "token");
         requireName("resource", resource);
         token.requireFor(resource);

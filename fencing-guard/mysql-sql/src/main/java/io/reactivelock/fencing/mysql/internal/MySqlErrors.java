@@ -28,7 +28,7 @@ public final class MySqlErrors {
     public static final int UNGUARDED = 31105;
 
     /** The number with which a read-only server rejects a write. */
-    public static final int READ_ONLY = 1290;
+    private static final int READ_ONLY = 1290;
 
     private static final int STALE = 31101;
     private static final int LOCK_TIMEOUT = 1205;
@@ -89,6 +89,11 @@ public final class MySqlErrors {
     /** Explains why a strict session rejected {@link MySqlOperations#remember}. Call it before {@link #own}. */
     public Throwable ofResult(String what, Throwable error) {
         return numbers.applyAsInt(error) == 1406 ? resultTooLong(what, error) : error;
+    }
+
+    /** Creates the exception for a server that accepts no writes on this connection. */
+    public static FencingGuardException notServing(String what, String reason, @Nullable Throwable cause) {
+        return failed(what, Kind.TRANSIENT, "the server is read-only or closed the session: " + reason, cause);
     }
 
     /** Creates the exception for a result that its column cannot hold. */
@@ -194,7 +199,7 @@ public final class MySqlErrors {
                     : failed(what, Kind.TRANSIENT, "interrupted before the commit: " + message, cause);
         }
         if (NOT_SERVING.contains(number)) {
-            return failed(what, Kind.TRANSIENT, "the server is read-only or closed the session: " + message, cause);
+            return notServing(what, message, cause);
         }
         return switch (number) {
             case 31102, UNGUARDED, 31108 -> failed(what, Kind.PERMANENT, message, cause);
@@ -223,7 +228,7 @@ public final class MySqlErrors {
                 : failed(what, Kind.PERMANENT, "run createSchema() or its SQL script: " + message, cause);
     }
 
-    private static FencingGuardException failed(String what, Kind kind, String message, Throwable cause) {
+    private static FencingGuardException failed(String what, Kind kind, String message, @Nullable Throwable cause) {
         return new FencingGuardException(kind, what + ": " + message, cause);
     }
 }

@@ -26,9 +26,6 @@ public final class MySqlSchema {
             + " UNION ALL SELECT CONVERT(ROUTINE_NAME USING utf8mb4) FROM information_schema.ROUTINES"
             + " WHERE ROUTINE_SCHEMA = DATABASE() AND ROUTINE_NAME LIKE 'fencing%' AND ROUTINE_TYPE = 'PROCEDURE'";
 
-    /** Starts a statement that r2dbc-mariadb must not prepare on the server. */
-    static final String AS_TEXT = "/*text*/ ";
-
     private static final String SCRIPT = "/io/reactivelock/fencing/mysql/fencing_guard.sql";
     private static final Pattern OBJECT =
             Pattern.compile("^CREATE \\w+ IF NOT EXISTS (\\w+).*?(?=^//$)", Pattern.MULTILINE | Pattern.DOTALL);
@@ -74,7 +71,7 @@ public final class MySqlSchema {
             Matcher object = OBJECT.matcher(new String(script.readAllBytes(), UTF_8).replaceAll("(?m)^ *--.*\\R", ""));
             while (object.find()) {
                 // MySQL before 8.0.29 has no IF NOT EXISTS for procedures
-                objects.put(object.group(1), AS_TEXT + object.group().replace("PROCEDURE IF NOT EXISTS", "PROCEDURE"));
+                objects.put(object.group(1), object.group().replace("PROCEDURE IF NOT EXISTS", "PROCEDURE"));
             }
             return objects;
         } catch (IOException e) {

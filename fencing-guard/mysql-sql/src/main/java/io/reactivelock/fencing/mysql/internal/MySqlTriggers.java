@@ -61,7 +61,7 @@ public final class MySqlTriggers {
             throw new IllegalArgumentException("expression must have 1 to " + MAX_EXPRESSION
                     + " characters and not be blank, but had " + expression.length());
         }
-        return MySqlSchema.AS_TEXT + "SELECT " + asText(expression) + " FROM " + table.sql() + " LIMIT 0";
+        return "SELECT " + asText(expression) + " FROM " + table.sql() + " LIMIT 0";
     }
 
     /** Returns the call that replies with the name of each of the guard's triggers on a table. */
@@ -96,7 +96,7 @@ public final class MySqlTriggers {
         Stream<String> creations = wanted.entrySet().stream()
                 .filter(trigger -> !existing.contains(trigger.getKey()))
                 .map(trigger ->
-                        MySqlSchema.AS_TEXT + "CREATE TRIGGER " + table.beside(trigger.getKey()) + trigger.getValue());
+                        "CREATE TRIGGER " + table.beside(trigger.getKey()) + trigger.getValue());
         List<String> outdated =
                 existing.stream().filter(name -> !wanted.containsKey(name)).toList();
         return Stream.concat(creations, drop(table, outdated).stream()).toList();

@@ -1,4 +1,4 @@
-/** Connection handling of the guard and the tools. This package is not API: it changes without notice. */
+/** The protocol's driver for R2DBC. This package is not API: it changes without notice. */
 @NullMarked
 package io.reactivelock.fencing.r2dbc.internal;
 

@@ -3,7 +3,14 @@ package io.reactivelock.fencing.r2dbc.tools;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.r2dbc.tools.Dialect.Mode;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MySqlWaits;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.r2dbc.tools.Tools.Mode;
+import io.reactivelock.sql.internal.MySqlFailure;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Function;
@@ -21,7 +28,7 @@ import reactor.core.publisher.Mono;
  * <p>Each holder counts a turn in its rows. A snapshot that lacks a turn therefore lacks a holder's commit (T1). The
  * write also makes a replica reject the lock, and lets a cluster with several primaries commit only one of two holders.
  */
-final class LockSlots implements Dialect.Names {
+final class LockSlots implements Tools.Names {
     /** The number of slots, and the slot of an extra row that proves that the table is filled. No name locks it. */
     private static final int SLOTS = 65_536;
 
@@ -50,11 +57,11 @@ final class LockSlots implements Dialect.Names {
     /** A locking read, because a plain one would begin the snapshot of a caller that tries again. */
     private static final String FILLED = READ.formatted(SLOTS) + " LOCK IN SHARE MODE";
 
-    private final MySqlTransactions transactions;
+    private final Transactions<Connection> transactions;
     private final String what;
     private final List<Long> slots;
 
-    LockSlots(MySqlTransactions transactions, Collection<String> names) {
+    LockSlots(Transactions<Connection> transactions, Collection<String> names) {
         this.transactions = transactions;
         this.what = AdvisoryLocks.of(names).what();
         this.slots = names.stream().map(LockSlots::slot).distinct().sorted().toList();
@@ -65,16 +72,12 @@ final class LockSlots implements Dialect.Names {
     }
 
     /** Fills the table only if rows are missing, because the insert would wait for every holder. */
-    static Mono<Void> createSchema(MySqlTransactions transactions) {
-        String what = "createSchema";
-        return transactions
-                .committed(what, connection -> MySqlResults.count(connection, CREATE))
-                .then(transactions.committed(
-                        what,
-                        connection -> MySqlResults.numbers(connection, "SELECT COUNT(*) FROM fencing_guard_slot")))
-                .filter(count -> count.get(0) <= SLOTS)
-                .flatMap(count -> transactions.committed(what, connection -> MySqlResults.count(connection, FILL)))
-                .then();
+    static Mono<Void> createSchema(Transactions<Connection> transactions) {
+        return transactions.committed("createSchema", link -> link.send(CREATE)
+                .then(link.row(Sql.of("SELECT COUNT(*) FROM fencing_guard_slot")))
+                .filter(count -> count.number() <= SLOTS && !link.isCancelled())
+                .flatMap(count -> link.send(FILL))
+                .then());
     }
 
     @Override
@@ -93,35 +96,35 @@ final class LockSlots implements Dialect.Names {
             throw new IllegalArgumentException("tryLock takes one name on MySQL and MariaDB, which cannot release a row"
                     + " before the transaction ends; use tryWithLock for the " + what);
         }
-        return connection -> transactions
-                .own(connection, what, mode.waits() ? await(connection, mode) : attempt(connection, mode))
-                .onErrorMap(e -> MySqlTransactions.hasNumber(e, NO_SUCH_TABLE), e -> incomplete(e.getCause()));
+        return connection -> transactions.inCallers(connection, what, link ->
+                (mode.waits() ? await(link, mode) : attempt(link, mode))
+                        .onErrorMap(e -> MySqlFailure.number(e) == NO_SUCH_TABLE, this::incomplete));
     }
 
-    private Mono<Boolean> await(Connection connection, Mode mode) {
+    private Mono<Boolean> await(Link<?> link, Mode mode) {
+        Duration lockTimeout = transactions.options().lockTimeout();
         if (mode.isOwn()) {
-            return transactions.waiting(connection, turn(connection));
+            return MySqlWaits.pipelined(link, lockTimeout, turn(link));
         }
-        return transactions
-                .waiting(connection, read(connection, " FOR UPDATE"))
-                .flatMap(turns -> requireCurrent(connection, turns).then(turn(connection)));
+        return MySqlWaits.pipelined(link, lockTimeout, read(link, " FOR UPDATE"))
+                .flatMap(turns -> requireCurrent(link, turns).then(turn(link)));
     }
 
-    private Mono<Boolean> attempt(Connection connection, Mode mode) {
-        return read(connection, " FOR UPDATE SKIP LOCKED").flatMap(turns -> {
+    private Mono<Boolean> attempt(Link<?> link, Mode mode) {
+        return read(link, " FOR UPDATE SKIP LOCKED").flatMap(turns -> {
             if (turns.size() < slots.size()) {
-                return MySqlResults.numbers(connection, FILLED)
-                        .flatMap(last -> last.isEmpty() ? Mono.error(incomplete(null)) : Mono.just(false));
+                return link.send(FILLED)
+                        .flatMap(last -> last.rows().isEmpty() ? Mono.error(incomplete(null)) : Mono.just(false));
             }
             return mode.isOwn()
-                    ? turn(connection)
-                    : requireCurrent(connection, turns).then(turn(connection));
+                    ? turn(link)
+                    : requireCurrent(link, turns).then(turn(link));
         });
     }
 
     /** Compares the locked rows with the snapshot. Without earlier reads, the snapshot begins here, after the wait. */
-    private Mono<Void> requireCurrent(Connection connection, List<Long> turns) {
-        return read(connection, "")
+    private Mono<Void> requireCurrent(Link<?> link, List<String> turns) {
+        return read(link, "")
                 .filter(snapshot -> !snapshot.equals(turns))
                 .flatMap(snapshot -> Mono.error(new FencingGuardException(
                         Kind.TRANSIENT,
@@ -130,14 +133,14 @@ final class LockSlots implements Dialect.Names {
                         null)));
     }
 
-    private Mono<List<Long>> read(Connection connection, String locking) {
-        return chunks().concatMap(chunk -> MySqlResults.numbers(connection, READ.formatted(chunk) + locking))
-                .concatMapIterable(turns -> turns)
+    private Mono<List<String>> read(Link<?> link, String locking) {
+        return chunks().concatMap(chunk -> link.send(READ.formatted(chunk) + locking))
+                .concatMapIterable(Reply::texts)
                 .collectList();
     }
 
-    private Mono<Boolean> turn(Connection connection) {
-        return chunks().concatMap(chunk -> MySqlResults.count(connection, TURN.formatted(chunk)))
+    private Mono<Boolean> turn(Link<?> link) {
+        return chunks().concatMap(chunk -> link.send(TURN.formatted(chunk)).map(Reply::count))
                 .reduce(0L, Long::sum)
                 .flatMap(rows -> rows == slots.size() ? Mono.just(true) : Mono.error(incomplete(null)));
     }

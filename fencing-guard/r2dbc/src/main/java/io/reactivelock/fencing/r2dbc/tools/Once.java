@@ -5,14 +5,10 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.OperationLimits;
+import io.reactivelock.fencing.internal.SqlOnce;
 import io.reactivelock.fencing.postgresql.PostgresFence;
-import io.reactivelock.fencing.r2dbc.internal.Connections;
-import io.reactivelock.fencing.r2dbc.tools.Dialect.Operation;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
@@ -32,29 +28,10 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public final class Once {
-    /** The number of ids that one transaction deletes. */
-    private static final int BATCH = 1_000;
+    private final SqlOnce<Connection> once;
 
-    /** How often a waiting attempt starts again because another one came first. Each time, an attempt has failed. */
-    private static final int OVERTAKEN = 100;
-
-    private final Dialect dialect;
-    private final String consumer;
-    private final Duration replyTimeout;
-    private final Function<String, Operation> operations;
-    private final int maxResult;
-
-    private Once(
-            Dialect dialect,
-            String consumer,
-            Duration replyTimeout,
-            Function<String, Operation> operations,
-            int maxResult) {
-        this.dialect = dialect;
-        this.consumer = consumer;
-        this.replyTimeout = replyTimeout;
-        this.operations = operations;
-        this.maxResult = maxResult;
+    private Once(SqlOnce<Connection> once) {
+        this.once = once;
     }
 
     /**
@@ -78,10 +55,7 @@ public final class Once {
      * @return a new instance
      */
     public static Once create(ConnectionFactory pool, String consumer, FencingGuardOptions options) {
-        Dialect dialect = Dialect.of(pool, options);
-        Function<String, Operation> operations = dialect.operationsOf(consumer, options.lockTimeout());
-        Operation unused = operations.apply("any"); // validates the consumer name
-        return new Once(dialect, consumer, options.replyTimeout(), operations, PostgresFence.MAX_RESULT);
+        return new Once(new SqlOnce<>(R2dbcPool.transactions(pool, options), consumer, false));
     }
 
     /**
@@ -92,8 +66,7 @@ public final class Once {
      * @return a changed copy
      */
     public Once maxWait(Duration value) {
-        OperationLimits.requireMaxWait(value, replyTimeout);
-        return new Once(dialect, consumer, replyTimeout, dialect.operationsOf(consumer, value), maxResult);
+        return new Once(once.maxWait(value));
     }
 
     /**
@@ -105,8 +78,7 @@ public final class Once {
      * @return a changed copy
      */
     public Once maxResult(int value) {
-        OperationLimits.requireMaxResult(value);
-        return new Once(dialect, consumer, replyTimeout, operations, value);
+        return new Once(once.maxResult(value));
     }
 
     /**
@@ -118,13 +90,12 @@ public final class Once {
      * commit.
      *
      * @param operation the operation id, such as a message id: 1 to 512 characters, the same for each retry
-     * @param work runs statements on the connection; must not commit or close it
+     * @param work runs statements on the connection, which ends with the work
      * @param <T> type of the value
      * @return the work's value
      */
     public <T> Mono<T> run(String operation, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return inTransaction(
-                operations.apply(operation), (connection, start) -> unlessDone(connection, start, work), OVERTAKEN);
+        return once.run(operation, work);
     }
 
     /**
@@ -144,8 +115,7 @@ public final class Once {
             Connection connection,
             String operation,
             Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        Objects.requireNonNull(work, "work");
-        return operations.apply(operation).begin(connection).flatMap(start -> unlessDone(connection, start, work));
+        return once.run(connection, operation, work);
     }
 
     /**
@@ -156,8 +126,7 @@ public final class Once {
      * @return the work's value, from this call or from the call that ran the work
      */
     public Mono<String> remember(String operation, Function<? super Connection, ? extends Publisher<String>> work) {
-        Operation id = operations.apply(operation);
-        return inTransaction(id, (connection, start) -> remembered(connection, id, start, work), OVERTAKEN);
+        return once.remember(operation, work);
     }
 
     /**
@@ -170,9 +139,7 @@ public final class Once {
      */
     public Mono<String> remember(
             Connection connection, String operation, Function<? super Connection, ? extends Publisher<String>> work) {
-        Objects.requireNonNull(work, "work");
-        Operation id = operations.apply(operation);
-        return id.begin(connection).flatMap(start -> remembered(connection, id, start, work));
+        return once.remember(connection, operation, work);
     }
 
     /**
@@ -183,7 +150,7 @@ public final class Once {
      * @return the number of deleted ids
      */
     public Mono<Long> forget(Duration age) {
-        return inBatches(dialect.forget(age, BATCH));
+        return once.forget(age);
     }
 
     /**
@@ -193,46 +160,6 @@ public final class Once {
      * @return the number of deleted ids
      */
     public Mono<Long> forgetOwn(Duration age) {
-        return inBatches(dialect.forget(consumer, age, BATCH));
-    }
-
-    private static Mono<Long> inBatches(Mono<Long> batch) {
-        return batch.expand(forgotten -> forgotten < BATCH ? Mono.empty() : batch)
-                .reduce(0L, Long::sum);
-    }
-
-    /** Starts again only before the work, so that one subscription calls the work at most once. */
-    private <T> Mono<T> inTransaction(Operation id, BiFunction<Connection, OperationStart, Mono<T>> work, int repeats) {
-        return Mono.defer(() -> {
-            AtomicBoolean begun = new AtomicBoolean();
-            return dialect.<T>inTransaction(
-                            id.what(),
-                            connection -> id.begin(connection).flatMap(start -> {
-                                begun.set(true);
-                                return work.apply(connection, start);
-                            }))
-                    .onErrorResume(
-                            e -> !begun.get() && repeats > 0 && id.isOvertaken(e),
-                            e -> inTransaction(id, work, repeats - 1));
-        });
-    }
-
-    private static <T> Mono<T> unlessDone(
-            Connection connection,
-            OperationStart start,
-            Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        Objects.requireNonNull(work, "work");
-        return start.isFirst() ? Connections.<T>ofWork(connection, work).reduce((first, later) -> first) : Mono.empty();
-    }
-
-    private Mono<String> remembered(
-            Connection connection,
-            Operation id,
-            OperationStart start,
-            Function<? super Connection, ? extends Publisher<String>> work) {
-        return start.isFirst()
-                ? Once.<String>unlessDone(connection, start, work)
-                        .delayUntil(result -> id.remember(connection, result, maxResult))
-                : Mono.justOrEmpty(start.result());
+        return once.forgetOwn(age);
     }
 }

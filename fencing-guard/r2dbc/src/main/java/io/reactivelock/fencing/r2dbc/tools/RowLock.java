@@ -7,7 +7,7 @@ import io.r2dbc.spi.Statement;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.r2dbc.internal.Connections;
+import io.reactivelock.fencing.internal.Transaction;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -31,10 +31,10 @@ import reactor.core.publisher.Mono;
 public final class RowLock {
     private static final String WHAT = "lock of rows";
 
-    private final Dialect dialect;
+    private final Tools tools;
 
-    private RowLock(Dialect dialect) {
-        this.dialect = dialect;
+    private RowLock(Tools tools) {
+        this.tools = tools;
     }
 
     /**
@@ -55,7 +55,7 @@ public final class RowLock {
      * @return a new instance
      */
     public static RowLock create(ConnectionFactory pool, FencingGuardOptions options) {
-        return new RowLock(Dialect.of(pool, options));
+        return new RowLock(Tools.of(pool, options));
     }
 
     /**
@@ -70,7 +70,7 @@ public final class RowLock {
      *     and so on for PostgreSQL, and {@code ?} for MySQL
      * @param bind binds the parameters; called at each subscription
      * @param row reads a row
-     * @param work receives the connection and the locked rows (at least one); must not commit or close the connection
+     * @param work receives the connection and the locked rows (at least one)
      * @param <R> type of a row
      * @param <T> type of the value
      * @return the work's value
@@ -82,11 +82,11 @@ public final class RowLock {
             BiFunction<? super Connection, ? super List<R>, ? extends Publisher<? extends T>> work) {
         requireLocking(sql);
         Objects.requireNonNull(work, "work");
-        return dialect.inTransaction(
+        return tools.transactions().around(
                 WHAT,
                 connection -> this.<R>lock(connection, sql, bind, row)
                         .filter(rows -> !rows.isEmpty())
-                        .flatMapMany(rows -> Connections.<T>ofWork(connection, it -> work.apply(it, rows))));
+                        .flatMapMany(rows -> Transaction.<Connection, T>start(connection, it -> work.apply(it, rows))));
     }
 
     /**
@@ -114,11 +114,12 @@ public final class RowLock {
                         () -> bind.apply(connection.createStatement(sql)).execute())
                 .concatMap(result -> result.<R>map(row))
                 .collectList();
-        return dialect.lockRows(connection, WHAT, rows);
+        // reads the reply to its end even after a cancel, because drivers leak or misread the rest of it
+        return tools.lockRows(connection, WHAT, Mono.defer(rows::cache));
     }
 
     private void requireLocking(String sql) {
-        if (!dialect.isLocking(sql)) {
+        if (!tools.isLocking(sql)) {
             throw new IllegalArgumentException(
                     "sql must be a SELECT with FOR UPDATE or another locking clause, but was: "
                             + FencingGuardException.excerpt(sql));

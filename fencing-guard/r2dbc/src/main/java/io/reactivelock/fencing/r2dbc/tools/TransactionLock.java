@@ -4,10 +4,10 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.r2dbc.internal.Connections;
-import io.reactivelock.fencing.r2dbc.internal.NestedWriteCheck;
-import io.reactivelock.fencing.r2dbc.tools.Dialect.Mode;
-import io.reactivelock.fencing.r2dbc.tools.Dialect.Names;
+import io.reactivelock.fencing.internal.NestedWriteCheck;
+import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.r2dbc.tools.Tools.Mode;
+import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -32,11 +32,11 @@ import reactor.core.publisher.Mono;
 @CheckReturnValue
 public final class TransactionLock {
     private final ConnectionFactory pool;
-    private final Dialect dialect;
+    private final Tools tools;
 
     private TransactionLock(ConnectionFactory pool, FencingGuardOptions options) {
         this.pool = pool;
-        this.dialect = Dialect.of(pool, options);
+        this.tools = Tools.of(pool, options);
     }
 
     /**
@@ -68,7 +68,7 @@ public final class TransactionLock {
      * @return completion when the table is complete
      */
     public Mono<Void> createSchema() {
-        return dialect.createSchemaOfNames();
+        return tools.createSchemaOfNames();
     }
 
     /**
@@ -91,13 +91,13 @@ public final class TransactionLock {
      * cannot stop a commit. A nested call for the same name fails at once, because it would wait for itself.
      *
      * @param names the lock names, at least one
-     * @param work runs statements on the connection; must not commit or close it
+     * @param work runs statements on the connection, which ends with the work
      * @param <T> type of the value
      * @return the work's value
      */
     public <T> Mono<T> withLock(
             Collection<String> names, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return inTransaction(dialect.names(names), Mode.WAIT_IN_OWN, work);
+        return inTransaction(tools.names(names), Mode.WAIT_IN_OWN, work);
     }
 
     /**
@@ -111,7 +111,7 @@ public final class TransactionLock {
      */
     public <T> Mono<T> tryWithLock(
             Collection<String> names, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return inTransaction(dialect.names(names), Mode.TRY_IN_OWN, work);
+        return inTransaction(tools.names(names), Mode.TRY_IN_OWN, work);
     }
 
     /**
@@ -130,7 +130,7 @@ public final class TransactionLock {
      * @return completion when all are locked
      */
     public Mono<Void> lock(Connection connection, String... names) {
-        return dialect.names(List.of(names))
+        return tools.names(List.of(names))
                 .locking(Mode.WAIT_IN_CALLERS)
                 .apply(connection)
                 .then();
@@ -145,7 +145,7 @@ public final class TransactionLock {
      * @return whether all are locked
      */
     public Mono<Boolean> tryLock(Connection connection, String... names) {
-        return dialect.names(List.of(names)).locking(Mode.TRY_IN_CALLERS).apply(connection);
+        return tools.names(List.of(names)).locking(Mode.TRY_IN_CALLERS).apply(connection);
     }
 
     /**
@@ -177,13 +177,13 @@ public final class TransactionLock {
         List<NestedWriteCheck> marks = locks.keys().stream()
                 .map(key -> new NestedWriteCheck(pool, "lock " + key))
                 .toList();
-        Function<Connection, Publisher<T>> marked = connection -> Connections.ofWork(connection, work);
+        Function<Connection, Publisher<T>> marked = connection -> Transaction.start(connection, work);
         for (NestedWriteCheck mark : marks) {
             marked = mark.mark(marked);
         }
         Function<Connection, Publisher<T>> whenLocked = marked;
         Function<Connection, Mono<Boolean>> locking = locks.locking(mode);
-        Mono<T> call = dialect.inTransaction(
+        Mono<T> call = tools.transactions().around(
                 locks.what(),
                 connection ->
                         locking.apply(connection).filter(all -> all).flatMapMany(all -> whenLocked.apply(connection)));

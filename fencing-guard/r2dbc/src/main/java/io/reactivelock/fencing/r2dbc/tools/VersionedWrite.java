@@ -4,7 +4,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.r2dbc.internal.Connections;
+import io.reactivelock.fencing.internal.Transaction;
 import java.time.Duration;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -24,11 +24,11 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public final class VersionedWrite {
-    private final Dialect dialect;
+    private final Tools tools;
     private final FullJitter repeats;
 
-    private VersionedWrite(Dialect dialect, FullJitter repeats) {
-        this.dialect = dialect;
+    private VersionedWrite(Tools tools, FullJitter repeats) {
+        this.tools = tools;
         this.repeats = repeats;
     }
 
@@ -51,7 +51,7 @@ public final class VersionedWrite {
      */
     public static VersionedWrite create(ConnectionFactory pool, FencingGuardOptions options) {
         return new VersionedWrite(
-                Dialect.of(pool, options), new FullJitter(10, Duration.ofMillis(10), Duration.ofSeconds(1)));
+                Tools.of(pool, options), new FullJitter(10, Duration.ofMillis(10), Duration.ofSeconds(1)));
     }
 
     /**
@@ -69,7 +69,7 @@ public final class VersionedWrite {
             throw new IllegalArgumentException("attempts must be 1 or more and 0 < shortest <= longest, but were "
                     + attempts + ", " + shortest + " and " + longest);
         }
-        return new VersionedWrite(dialect, new FullJitter(attempts, shortest, longest));
+        return new VersionedWrite(tools, new FullJitter(attempts, shortest, longest));
     }
 
     /**
@@ -91,7 +91,7 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return dialect.<T>inTransaction(
+        return tools.transactions().<T>around(
                         "versioned write", connection -> attempt(connection, false, read, change, write))
                 .retryWhen(repeats.retry());
     }
@@ -115,7 +115,7 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return attempt(connection, dialect.hidesConflicts(), read, change, write);
+        return attempt(connection, tools.hidesConflicts(), read, change, write);
     }
 
     private static <T> Mono<T> attempt(
@@ -127,7 +127,7 @@ public final class VersionedWrite {
         // calls the function again after a conflict, because r2dbc-mariadb forgets the parameters of an executed
         // statement
         Mono<Versioned<T>> row = Mono.defer(
-                () -> Connections.<Versioned<T>>ofWork(connection, read).singleOrEmpty());
+                () -> Transaction.<Connection, Versioned<T>>start(connection, read).singleOrEmpty());
         return row.flatMap(found -> written(connection, found, change, write)
                 .switchIfEmpty(Mono.defer(() -> conflict(found.version(), mayReadSnapshot, row))));
     }
@@ -138,7 +138,7 @@ public final class VersionedWrite {
             Versioned<T> found,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return Connections.<T>ofWork(connection, it -> {
+        return Transaction.<Connection, T>start(connection, it -> {
                     T changed = change.apply(found.value());
                     return Flux.from(write.apply(it, new Versioned<>(found.version(), changed)))
                             .reduce(0L, Long::sum)

@@ -24,6 +24,8 @@
  * <p>{@link io.reactivelock.fencing.r2dbc.tools.VersionedWrite} serves rows with a version column. Use a lock and the
  * guard if the work is too long for a transaction or spans several databases.
  *
+ * <p>In a tool's own transaction, the work's connection ends with the work, as it does for the guard's {@code write}.
+ *
  * <p>A cancel reaches the server, so a cancelled waiter leaves the lock's queue and delays no other waiter. The
  * connection returns to its pool only after the server has handled the cancel request, so the request cannot hit
  * another statement.

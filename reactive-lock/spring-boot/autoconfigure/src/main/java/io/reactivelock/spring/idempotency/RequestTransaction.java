@@ -7,9 +7,10 @@ import static org.springframework.transaction.reactive.TransactionSynchronizatio
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
+import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.fencing.r2dbc.internal.MySqlConnections;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.idempotency.internal.Problem;
 import java.util.List;
 import java.util.function.Function;
@@ -89,7 +90,7 @@ final class RequestTransaction {
      * because the server's last error can arrive before the close. An aborted transaction accepts an empty statement.
      */
     private <T> Mono<T> unlessLost(Throwable failure) {
-        return MySqlConnections.done(connection, "/* after an error of an idempotent request */")
+        return run("/* after an error of an idempotent request */")
                 .onErrorMap(lost -> {
                     LOG.warn("An idempotent request lost its connection", failure);
                     return Problem.unavailable("The database is not available.");
@@ -99,10 +100,16 @@ final class RequestTransaction {
 
     /** Checks the token of the current lease. {@code Once} clears the variable that MySQL's enforced tables read. */
     Mono<Void> check(R2dbcFencingGuard guard) {
-        Mono<Void> mark = MySqlConnections.isMySql(pool)
-                ? MySqlConnections.done(connection, "SET @fencing_guard_check = UUID_SHORT()")
+        Mono<Void> mark = R2dbcPool.isMySql(pool)
+                ? run("SET @fencing_guard_check = UUID_SHORT()")
                 : Mono.empty();
         return mark.then(guard.check(connection));
+    }
+
+    private Mono<Void> run(String sql) {
+        return Flux.defer(() -> connection.createStatement(sql).execute())
+                .flatMap(Result::getRowsUpdated)
+                .then();
     }
 
     /** Runs the callbacks before the commit. Fails if a part of the work has demanded a rollback. */

@@ -1,0 +1,38 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import reactor.core.publisher.Mono;
+
+/** The errors and the transactions of one kind of database. */
+interface Dialect {
+    /** Translates a failure to get a connection. */
+    Throwable ofConnecting(String what, Throwable error);
+
+    /** Translates the error of the guard's own statement. Every database error becomes a guard exception. */
+    Throwable own(String what, Stage stage, Throwable error);
+
+    /** Translates the error of a user's statement, if it concerns the fence, the transaction or the connection. */
+    Throwable ofUser(String what, Stage stage, Throwable error);
+
+    boolean endsConnection(Throwable error);
+
+    /** Tells whether a statement found a transaction that the guard did not begin. */
+    boolean isForeignTransaction(Throwable error);
+
+    /** Asks the server for a foreign transaction, for a driver that does not know. Such a transaction never commits. */
+    <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements);
+
+    /** Returns the form of a transaction without a fence, at READ COMMITTED. */
+    Transaction.Form unfenced(String what);
+
+    /** Rolls back, and restores the settings of the session. */
+    Mono<Void> rollBack(Link<?> link);
+
+    /** Signals the error of a call, after deciding whether its connection still leads to the primary. (E18) */
+    <T> Mono<T> failed(Link<?> link, Throwable error);
+
+    /** The first call of a JVM blocks while it reads its SQL from the class path. */
+    Fences fences(Transactions<?> transactions, Leases leases);
+
+    Operations operations(Transactions<?> transactions);
+}

@@ -1,0 +1,52 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.postgresql.RowFence;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The guard's calls in one kind of database. {@code R2dbcFencingGuard} describes them. Invalid arguments throw. */
+interface Fences {
+    /** A call that waits for a fence, with its description for error messages. */
+    record Call<T>(String what, Mono<T> result) {}
+
+    Mono<Void> createSchema();
+
+    Mono<Void> verifySchema();
+
+    Mono<Void> enforce(String table, String resource);
+
+    Mono<Void> lift(String table);
+
+    Mono<Void> fenceRows(RowFence rows);
+
+    Call<Void> advance(String resource, FencingToken token);
+
+    /**
+     * @param progress returns a listener for each committed advance of one attempt
+     */
+    Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress);
+
+    Mono<Void> advance(RowFence rows, String key, FencingToken token);
+
+    Call<Boolean> fenceOff(String resource, long upTo);
+
+    /** Emits the token and its holder as {@code token@holder}, or an empty text. */
+    Mono<String> highestToken(String resource);
+
+    Mono<Void> check(Link<?> callers, String resource, FencingToken token);
+
+    Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens);
+
+    /** Returns the form of a guarded transaction, which records the operation unless it is null. */
+    Transaction.Form write(String resource, FencingToken token, @Nullable String operation);
+
+    void requireWrite(String sql);
+
+    Update update(String resource, FencingToken token, String sql);
+
+    Update update(RowFence rows, String key, FencingToken token, String sql);
+}

@@ -1,0 +1,115 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * The right of one work to send requests on its connection. It ends with the work, and the transaction ends only after
+ * the last admitted request. Admission and revocation share this object's monitor. (E22)
+ */
+public final class Gate {
+    private static final Logger LOG = Loggers.getLogger(Gate.class);
+
+    private final String what;
+    private final SqlSession<?> session;
+    private final Sinks.Empty<Void> revocation = Sinks.unsafe().empty();
+    private final Sinks.Empty<Void> quiet = Sinks.unsafe().empty();
+    private int running;
+    private volatile boolean isRevoked;
+    private volatile @Nullable FencingGuardException misuse;
+
+    Gate(String what, SqlSession<?> session) {
+        this.what = what;
+        this.session = session;
+    }
+
+    /** A request that may still be on its way to the server. */
+    public final class Request {
+        private boolean hasEnded;
+
+        /** Records that the driver sends nothing more for this request. Further calls do nothing. */
+        public void end() {
+            boolean wasLast;
+            synchronized (Gate.this) {
+                wasLast = !hasEnded && --running == 0 && isRevoked;
+                hasEnded = true;
+            }
+            if (wasLast) {
+                quiet.tryEmitEmpty();
+            }
+        }
+    }
+
+    /**
+     * Admits a request.
+     *
+     * @param whole the request that this one is a part of, which may still finish after the end of the work
+     * @throws FencingGuardException if the work or its transaction has ended
+     */
+    public Request admit(@Nullable Request whole) {
+        boolean isLate;
+        synchronized (this) {
+            isLate = isRevoked && (whole == null || whole.hasEnded);
+            // after a COMMIT in the work's own SQL, the next statement would commit without a check
+            if (!isLate && (running > 0 || session.state() != SqlSession.State.AUTO_COMMIT)) {
+                running++;
+                return new Request();
+            }
+        }
+        throw isLate ? late() : misused("the work ended the transaction itself, so its later statements are refused");
+    }
+
+    /** Refuses a method that begins or ends a transaction. The call then fails, even if the work drops this error. */
+    public FencingGuardException refuse(String method) {
+        return isRevoked ? late() : misused(method + "() would have ended the transaction, which only the guard may do");
+    }
+
+    /** Returns the error for a request after the end of the work. Logs it, because detached code drops errors. */
+    public FencingGuardException late() {
+        String message = what + ": the work has ended, so its connection refuses statements; let the work's result"
+                + " wait for all of them, without a cache, a detached step or a fallback that outruns one";
+        LOG.warn("{}", message);
+        return new FencingGuardException(Kind.PERMANENT, message, null);
+    }
+
+    private FencingGuardException misused(String reason) {
+        FencingGuardException error = new FencingGuardException(Kind.PERMANENT, what + ": " + reason, null);
+        misuse = error;
+        return error;
+    }
+
+    public boolean isRevoked() {
+        return isRevoked;
+    }
+
+    /** Runs an action at the end of the work, to stop a request that would go on sending by itself. */
+    public void whenRevoked(Runnable stop) {
+        revocation.asMono().subscribe(null, null, stop);
+    }
+
+    /** Admits no more requests, and tells whether all admitted ones have ended. Otherwise {@link #quiet} follows. */
+    boolean revoke() {
+        boolean isQuiet;
+        synchronized (this) {
+            isRevoked = true;
+            isQuiet = running == 0;
+        }
+        revocation.tryEmitEmpty();
+        return isQuiet;
+    }
+
+    Mono<Void> quiet() {
+        return quiet.asMono();
+    }
+
+    /** Returns the reason for which the transaction must not commit, if the work has given one. */
+    @Nullable
+    FencingGuardException misuse() {
+        return misuse;
+    }
+}

@@ -1,0 +1,82 @@
+package io.reactivelock.fencing.internal;
+
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * The requests that stop the running statement of a transaction that will roll back. Otherwise the statement would keep
+ * its locks, or its place in a lock's queue. A request can overtake its statement, so it is repeated. (T4)
+ */
+final class Interrupts {
+    private static final Logger LOG = Loggers.getLogger(Interrupts.class);
+
+    /** The time for a statement to finish by itself. Most do, and an interrupt needs a new connection. */
+    private static final Duration INTERVAL = Duration.ofMillis(50);
+
+    private final Link<?> link;
+    private final Sinks.Empty<Void> ended = Sinks.empty();
+    private volatile Supplier<Mono<Void>> request = Mono::empty;
+    private volatile boolean wasSent;
+    private @Nullable Mono<Void> requests;
+    private boolean hasEnded;
+
+    Interrupts(Link<?> link) {
+        this.link = link;
+    }
+
+    /** Sets the request, which completes when the server has interrupted the session. */
+    void by(Supplier<Mono<Void>> value) {
+        request = value;
+    }
+
+    synchronized void start() {
+        if (requests == null && !hasEnded) {
+            requests = Flux.interval(INTERVAL)
+                    .onBackpressureDrop()
+                    .takeUntilOther(ended.asMono())
+                    .concatMap(tick -> sendOne())
+                    .then()
+                    .cache();
+            requests.subscribe();
+        }
+    }
+
+    private Mono<Void> sendOne() {
+        wasSent = true;
+        return link.limit(Mono.defer(request)).onErrorResume(e -> {
+            link.markUnusable(); // the interrupt may still arrive
+            LOG.debug("Could not interrupt a statement; its connection is closed", e);
+            return Mono.empty();
+        });
+    }
+
+    /** Sends no more. A request names the session, so a connection that stays in use waits for the last one. */
+    Mono<Void> end() {
+        Mono<Void> started;
+        synchronized (this) {
+            hasEnded = true;
+            started = requests;
+        }
+        if (started == null) {
+            return Mono.empty();
+        }
+        ended.tryEmitEmpty();
+        return link.isUnusable() ? Mono.empty() : started;
+    }
+
+    /** Sends one last request, for a connection that closes while its statement is running. */
+    Mono<Void> giveUp() {
+        link.markUnusable();
+        return end().then(Mono.defer(this::sendOne));
+    }
+
+    boolean wasSent() {
+        return wasSent;
+    }
+}

@@ -1,0 +1,65 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.HolderSilence;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.util.context.ContextView;
+
+/**
+ * The idle limit that a lease gives to a guarded transaction, and the statements that show a live holder. (E13)
+ *
+ * @param silence the limit, or null if the guard knows no lease
+ * @param remaining the time that the lease has left
+ */
+record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) {
+    static final KeepAlive NONE = new KeepAlive(null, () -> Duration.ZERO);
+
+    /** If the tokens have several leases, the first to expire counts. */
+    static KeepAlive of(
+            Leases leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
+        Supplier<Duration> first = null;
+        for (FencingToken token : tokens) {
+            Supplier<Duration> lease = leases.remaining(context, token);
+            if (lease != null && (first == null || lease.get().compareTo(first.get()) < 0)) {
+                first = lease;
+            }
+        }
+        return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
+    }
+
+    /** Returns PostgreSQL's check with the idle timeout that the lease allows. */
+    FenceCall limited(FenceCall check) {
+        return silence == null ? check : silence.in(check);
+    }
+
+    /** Returns how long the holder may block its successor: until the end of its lease, or the idle timeout. */
+    Duration limit(FencingGuardOptions options) {
+        return silence == null ? options.idleInTransactionTimeout() : silence.limit();
+    }
+
+    /**
+     * Sends PostgreSQL's keep-alives while the lease is valid and the transaction is open. They have no reply timeout,
+     * because they queue behind the work's statements, and the cache lets a sent one outlive the stop.
+     */
+    Disposable start(SqlSession<?> session) {
+        if (silence == null || silence.signs() == 0) {
+            return () -> {};
+        }
+        return Flux.interval(silence.interval())
+                .take(silence.signs())
+                .onBackpressureDrop()
+                .takeWhile(tick -> !remaining.get().isZero() && session.state() != SqlSession.State.AUTO_COMMIT)
+                .concatMap(tick -> session.send(Sql.of(HolderSilence.SIGN)).cache())
+                .takeWhile(Reply::isTrue)
+                // the connection is closed or its transaction has failed, and its user gets that error
+                .onErrorComplete()
+                .subscribe();
+    }
+}

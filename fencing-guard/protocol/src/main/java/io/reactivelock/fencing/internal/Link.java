@@ -1,0 +1,91 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.sql.internal.Borrowed;
+import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.io.EOFException;
+import java.util.List;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Signal;
+import reactor.util.context.Context;
+
+/**
+ * The protocol's side of a session. It limits the wait for each reply, and notices the errors that end a connection.
+ *
+ * @param <C> the driver's type of a connection
+ */
+public final class Link<C> extends Borrowed {
+    private final SqlSession<C> session;
+    private final Dialect dialect;
+    private final ReplyTimeouts timeouts;
+
+    Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts) {
+        this.session = session;
+        this.dialect = dialect;
+        this.timeouts = timeouts;
+    }
+
+    /** Subscribes to both before the first reply. Waits for both replies, and reports the first error. */
+    static <T> Mono<T> pipeline(Mono<?> first, Mono<T> second) {
+        return Mono.zip(first.materialize(), second.materialize(), (before, reply) -> {
+                    Throwable error = before.getThrowable();
+                    return error == null ? reply : Signal.<T>error(error);
+                })
+                .dematerialize();
+    }
+
+    SqlSession<C> session() {
+        return session;
+    }
+
+    Mono<Reply> send(Sql statement) {
+        return limit(session.send(statement));
+    }
+
+    Mono<Reply> send(FenceCall call) {
+        return send(Sql.of(call));
+    }
+
+    public Mono<Reply> send(String sql) {
+        return send(Sql.of(sql));
+    }
+
+    Mono<Reply> sendAll(List<String> statements) {
+        return limit(session.sendAll(statements));
+    }
+
+    /** Sends a call that replies with one row. A reply without its row confirms nothing, so it counts as lost. */
+    Mono<Reply> row(FenceCall call) {
+        return row(Sql.of(call));
+    }
+
+    public Mono<Reply> row(Sql statement) {
+        return limit(session.send(statement)
+                .flatMap(reply -> reply.rows().size() == 1
+                        ? Mono.just(reply)
+                        : Mono.error(new EOFException("the reply has no row"))));
+    }
+
+    /** Limits the wait for a reply. */
+    public <T> Mono<T> limit(Mono<T> request) {
+        return timeouts.limit(request).onErrorMap(this::noticed);
+    }
+
+    private Throwable noticed(Throwable error) {
+        if (dialect.endsConnection(error)) {
+            markUnusable();
+        }
+        return dialect.isForeignTransaction(error) ? foreignTransaction() : error;
+    }
+
+    /** Returns a lender of connections beside this one. */
+    Lender<Link<C>> beside() {
+        return new Lender<>(session.second().map(second -> new Link<>(second, dialect, timeouts)), timeouts);
+    }
+
+    @Override
+    protected void giveBack(Context context, Runnable then) {
+        session.close(isUnusable(), context, then);
+    }
+}

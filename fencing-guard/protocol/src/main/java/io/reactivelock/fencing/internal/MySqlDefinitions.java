@@ -1,0 +1,103 @@
+package io.reactivelock.fencing.internal;
+
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+
+import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.mysql.internal.MySqlRowFence;
+import io.reactivelock.fencing.mysql.internal.MySqlSchema;
+import io.reactivelock.fencing.mysql.internal.MySqlTable;
+import io.reactivelock.fencing.mysql.internal.MySqlTransaction;
+import io.reactivelock.fencing.mysql.internal.MySqlTriggers;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.RowFence;
+import java.util.List;
+import java.util.function.Function;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The DDL of the guard for MySQL: its schema, the triggers of enforced tables, and the columns of row fences. */
+final class MySqlDefinitions {
+    private final Transactions<?> transactions;
+    private final MySqlErrors errors;
+    private final MySqlSchema schema = MySqlSchema.load();
+
+    MySqlDefinitions(Transactions<?> transactions, MySqlErrors errors) {
+        this.transactions = transactions;
+        this.errors = errors;
+    }
+
+    Mono<Void> createSchema() {
+        String what = "createSchema";
+        return transactions.committed(what, link -> objects(link, what)
+                .flatMap(existing -> run(link, schema.create(existing)))
+                .then(verify(link, what)));
+    }
+
+    Mono<Void> verifySchema() {
+        return transactions.ask("verifySchema", link -> verify(link, "verifySchema"));
+    }
+
+    Mono<Void> enforce(String name, String expression) {
+        MySqlTable table = MySqlTable.parse(name);
+        String probe = MySqlTriggers.probe(table, expression);
+        String what = "enforce on table " + excerpt(name);
+        FenceCall existing = MySqlTriggers.existing(what, table);
+        return alter(what, link -> verify(link, what)
+                .then(link.send(probe))
+                .then(link.row(Sql.of(MySqlTriggers.DATABASE)))
+                .zipWhen(
+                        database -> texts(link, table.columns(what)),
+                        (database, columns) -> new MySqlTriggers(what, table, expression, database.text(), columns))
+                .flatMap(triggers -> texts(link, existing)
+                        .flatMap(before -> run(link, triggers.install(before)))
+                        .then(texts(link, existing))
+                        .doOnNext(after -> triggers.verify(what, after)))
+                .onErrorMap(e -> errors.ofTriggers(what, e))
+                .then());
+    }
+
+    Mono<Void> lift(String name) {
+        MySqlTable table = MySqlTable.parse(name);
+        String what = "lift on table " + excerpt(name);
+        return alter(what, link -> link.send(MySqlTriggers.probeRight(table))
+                .onErrorComplete(errors::isUnknownColumn)
+                .then(texts(link, MySqlTriggers.existing(what, table)))
+                .flatMap(existing -> run(link, MySqlTriggers.drop(table, existing)))
+                .onErrorMap(e -> errors.ofTriggers(what, e)));
+    }
+
+    Mono<Void> fenceRows(RowFence rows) {
+        MySqlTable table = MySqlTable.parse(rows.table());
+        String what = "fenceRows on table " + excerpt(rows.table());
+        return alter(what, link -> texts(link, table.columns(what))
+                .flatMap(columns -> run(link, MySqlRowFence.addColumns(what, table, columns))));
+    }
+
+    /** Runs DDL on a user's table. It waits for the table up to the lock timeout. */
+    private Mono<Void> alter(String what, Function<Link<?>, Mono<Void>> statements) {
+        return transactions.committed(what, link -> {
+            link.markUnusable(); // the timeout stays in the session
+            return link.send(MySqlTransaction.limitTableWaits(transactions.options()))
+                    .then(statements.apply(link));
+        });
+    }
+
+    private Mono<Void> verify(Link<?> link, String what) {
+        return objects(link, what).doOnNext(existing -> schema.verify(what, existing)).then();
+    }
+
+    private Mono<List<String>> objects(Link<?> link, String what) {
+        return link.send(MySqlSchema.EXISTING).map(Reply::texts).onErrorMap(e -> errors.own(what, Stage.OPEN, e));
+    }
+
+    private Mono<Void> run(Link<?> link, List<String> statements) {
+        return Flux.fromIterable(statements)
+                .concatMap(sql -> link.send(sql).onErrorComplete(errors::isAlreadyDone))
+                .then();
+    }
+
+    private static Mono<List<String>> texts(Link<?> link, FenceCall call) {
+        return link.send(call).map(Reply::texts);
+    }
+}

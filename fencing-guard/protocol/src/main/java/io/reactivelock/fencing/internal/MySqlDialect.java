@@ -1,0 +1,150 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.mysql.internal.MySqlBegin;
+import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.mysql.internal.MySqlTransaction;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import java.util.List;
+import java.util.stream.Stream;
+import reactor.core.publisher.Mono;
+
+/** The errors and the transactions of MySQL and MariaDB. A connection goes back with its own settings, or is closed. */
+final class MySqlDialect implements Dialect {
+    /** Fails in auto-commit, where a savepoint ends with its statement. */
+    private static final List<String> PROBE =
+            List.of("SAVEPOINT fencing_guard_probe", "RELEASE SAVEPOINT fencing_guard_probe");
+
+    private static final int NO_SUCH_SAVEPOINT = 1305;
+
+    private final SqlPool<?> pool;
+    private final MySqlErrors errors;
+    private final List<String> begin;
+
+    MySqlDialect(SqlPool<?> pool, FencingGuardOptions options) {
+        this.pool = pool;
+        this.errors = new MySqlErrors(pool::number);
+        this.begin = Stream.concat(MySqlTransaction.begin(options).stream(), Stream.of(MySqlTransaction.ADDRESS))
+                .toList();
+    }
+
+    /** Reads the reply to a begin, and returns whether the work must run. */
+    static boolean begun(Transaction<?> transaction, Reply reply) {
+        MySqlBegin begun = MySqlBegin.parse(reply.text());
+        transaction.interruptBy(() -> interrupt(transaction.link(), begun));
+        return begun.isToRun();
+    }
+
+    /** A balancer can lead the second connection to another node, where the id belongs to a stranger. */
+    private static Mono<Void> interrupt(Link<?> link, MySqlBegin target) {
+        link.markUnusable(); // the server replies before the kill has its effect
+        return link.beside().lend(second -> second.row(Sql.of(MySqlTransaction.ADDRESS))
+                .filter(address -> MySqlBegin.parse(address.text()).server().equals(target.server()))
+                .flatMap(sameServer -> second.send(target.interrupt()))
+                .then());
+    }
+
+    /** An error that is not the server's says nothing about the commit. */
+    Throwable ofCommit(Link<?> link, String what, Throwable error) {
+        Throwable translated = errors.own(what, Stage.COMMIT, error);
+        if (translated != error) {
+            return translated;
+        }
+        link.markUnusable();
+        return new FencingGuardException(
+                Kind.UNKNOWN, what + ": no confirmation, so it may have been committed: " + error, error);
+    }
+
+    MySqlErrors errors() {
+        return errors;
+    }
+
+    @Override
+    public Throwable ofConnecting(String what, Throwable error) {
+        return errors.ofConnecting(what, error);
+    }
+
+    @Override
+    public Throwable own(String what, Stage stage, Throwable error) {
+        return errors.own(what, stage, error);
+    }
+
+    @Override
+    public Throwable ofUser(String what, Stage stage, Throwable error) {
+        return errors.ofUser(what, stage, error);
+    }
+
+    @Override
+    public boolean endsConnection(Throwable error) {
+        return errors.endsConnection(error);
+    }
+
+    @Override
+    public boolean isForeignTransaction(Throwable error) {
+        return errors.isForeignTransaction(error);
+    }
+
+    /** The statements wait for the answer, because DDL would commit a foreign transaction. */
+    @Override
+    public <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements) {
+        return link.sendAll(PROBE)
+                .flatMap(isOpen -> Mono.error(link.foreignTransaction()))
+                .onErrorComplete(e -> pool.number(e) == NO_SUCH_SAVEPOINT)
+                .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
+                .then(statements);
+    }
+
+    @Override
+    public Transaction.Form unfenced(String what) {
+        return new Transaction.Form(
+                what, transaction -> open(transaction, what), transaction -> commit(transaction, what));
+    }
+
+    private Mono<Boolean> open(Transaction<?> transaction, String what) {
+        Link<?> link = transaction.link();
+        Mono<Boolean> open = link.sendAll(begin).map(reply -> begun(transaction, reply));
+        return link.session().state() == SqlSession.State.UNKNOWN ? unlessInTransaction(link, what, open) : open;
+    }
+
+    /** A failed reset does not undo the commit. */
+    private Mono<Reply> commit(Transaction<?> transaction, String what) {
+        Link<?> link = transaction.link();
+        return (transaction.wasLent() ? link.send(MySqlTransaction.STILL_OPEN) : Mono.empty())
+                .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
+                .then(link.send(MySqlTransaction.COMMIT).onErrorMap(e -> ofCommit(link, what, e)))
+                .then(link.send(MySqlTransaction.RESET)
+                        .doOnError(e -> link.markUnusable())
+                        .onErrorComplete());
+    }
+
+    /** A cancel ends with a closed connection, because it can leave a driver with a half-read reply. */
+    @Override
+    public Mono<Void> rollBack(Link<?> link) {
+        if (link.isCancelled()) {
+            link.markUnusable();
+            return link.send(MySqlTransaction.ROLLBACK).then();
+        }
+        return link.sendAll(List.of(MySqlTransaction.ROLLBACK, MySqlTransaction.RESET))
+                .then();
+    }
+
+    @Override
+    public <T> Mono<T> failed(Link<?> link, Throwable error) {
+        if (errors.endsConnection(error)) {
+            link.markUnusable();
+        }
+        return Transaction.fail(error);
+    }
+
+    @Override
+    public Fences fences(Transactions<?> transactions, Leases leases) {
+        return new MySqlFences(transactions, this, leases);
+    }
+
+    @Override
+    public Operations operations(Transactions<?> transactions) {
+        return new MySqlOperationIds(transactions, errors);
+    }
+}

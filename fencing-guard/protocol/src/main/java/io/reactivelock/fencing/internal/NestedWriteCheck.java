@@ -1,0 +1,44 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import java.util.Collection;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * A Reactor Context key that marks the work of a write, which holds the fence of a resource. A nested call for the same
+ * resource would use another connection and deadlock: it waits for the fence, and the write waits for it.
+ *
+ * @param database the source of connections, which identifies the database and so the fences
+ * @param resource the resource that is being written
+ */
+public record NestedWriteCheck(Object database, String resource) {
+    /** Adds the mark to the Context of the work. */
+    public <C, T> Function<C, Publisher<T>> mark(Function<? super C, ? extends Publisher<? extends T>> work) {
+        return connection -> Flux.<T>from(work.apply(connection)).contextWrite(context -> context.put(this, true));
+    }
+
+    /** Rejects the call if its Context has the mark. */
+    public <T> Mono<T> refuseInside(String what, Mono<T> call) {
+        return Mono.deferContextual(context -> context.hasKey(this) ? Mono.error(nested(what)) : call);
+    }
+
+    /** Rejects the call if its Context has the mark of any of the resources. */
+    public static <T> Mono<T> refuseInside(
+            Object database, Collection<String> resources, String what, Mono<T> call) {
+        return Mono.deferContextual(context ->
+                resources.stream().anyMatch(resource -> context.hasKey(new NestedWriteCheck(database, resource)))
+                        ? Mono.error(nested(what))
+                        : call);
+    }
+
+    private static FencingGuardException nested(String what) {
+        return new FencingGuardException(
+                Kind.PERMANENT,
+                what + ": would wait for itself inside a write to the same resource; use that write's connection",
+                null);
+    }
+}

@@ -1,0 +1,195 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.postgresql.BulkAdvance;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
+import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.fencing.postgresql.RowFence;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The guard that sends the calls of {@link PostgresFence}. */
+final class PostgresFences implements Fences {
+    private final Transactions<?> transactions;
+    private final PostgresDialect dialect;
+    private final FenceErrors errors;
+    private final Leases leases;
+    private final PostgresFence fence;
+
+    PostgresFences(Transactions<?> transactions, PostgresDialect dialect, Leases leases) {
+        this.transactions = transactions;
+        this.dialect = dialect;
+        this.errors = dialect.errors();
+        this.leases = leases;
+        this.fence = PostgresFence.create(transactions.options());
+    }
+
+    @Override
+    public Mono<Void> createSchema() {
+        return committed(fence.createSchema()).then();
+    }
+
+    @Override
+    public Mono<Void> verifySchema() {
+        return ask(fence.verifySchema()).then();
+    }
+
+    @Override
+    public Mono<Void> enforce(String table, String resource) {
+        return committed(fence.enforce(table, resource)).then();
+    }
+
+    @Override
+    public Mono<Void> lift(String table) {
+        return committed(fence.lift(table)).then();
+    }
+
+    @Override
+    public Mono<Void> fenceRows(RowFence rows) {
+        return committed(fence.fenceRows(rows)).then();
+    }
+
+    @Override
+    public Call<Void> advance(String resource, FencingToken token) {
+        FenceCall call = fence.advance(resource, token);
+        return new Call<>(
+                call.what(),
+                transactions.committed(call.what(), link -> ofFence(call, commit(link, call)).then()));
+    }
+
+    /** A cancel takes effect after the running statement. */
+    @Override
+    public Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress) {
+        BulkAdvance all = fence.advance(tokens);
+        String what = all.call().what();
+        return new Call<>(what, Mono.fromSupplier(progress).flatMap(advanced -> transactions.committed(
+                what, link -> Mono.just(all).expand(next -> advance(link, next, advanced)).then())));
+    }
+
+    private Mono<BulkAdvance> advance(Link<?> link, BulkAdvance next, BiConsumer<String, FencingToken> advanced) {
+        if (next.isDone() || link.isCancelled()) {
+            return Mono.empty();
+        }
+        FenceCall call = next.call();
+        return ofFence(call, commit(link, call)).map(reply -> {
+            next.advanced(reply.number()).forEach(one -> advanced.accept(one.getKey(), one.getValue()));
+            return next.answered(reply.number());
+        });
+    }
+
+    @Override
+    public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
+        return committed(fence.advance(rows, key, token)).then();
+    }
+
+    /** After a lock timeout, a second statement finds the blocking session. */
+    @Override
+    public Call<Boolean> fenceOff(String resource, long upTo) {
+        FenceCall call = OperatorCalls.fenceOff(resource, upTo, transactions.options());
+        Mono<String> blocker = ask(OperatorCalls.blocker(resource)).onErrorReturn("");
+        return new Call<>(call.what(), committed(call)
+                .map(reply -> reply.count() > 0)
+                .onErrorResume(errors::isLockTimeout, timeout ->
+                        blocker.flatMap(session -> Mono.error(OperatorCalls.blocked(call, session, timeout)))));
+    }
+
+    @Override
+    public Mono<String> highestToken(String resource) {
+        return ask(OperatorCalls.highestToken(resource));
+    }
+
+    @Override
+    public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
+        return check(callers, fence.check(resource, token), List.of(token));
+    }
+
+    @Override
+    public Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens) {
+        return check(callers, fence.check(tokens), List.copyOf(tokens.values()));
+    }
+
+    /** If the driver does not know the state, a statement goes ahead that fails outside a transaction. */
+    private Mono<Void> check(Link<?> callers, FenceCall call, List<FencingToken> tokens) {
+        return Mono.deferContextual(context -> {
+                    KeepAlive holder = KeepAlive.of(leases, context, tokens, transactions.options());
+                    Mono<Reply> check = ofFence(call, callers.send(holder.limited(call)));
+                    Mono<Reply> inTransaction = switch (callers.session().state()) {
+                        case OPEN -> check;
+                        case UNKNOWN -> Link.pipeline(callers.send(PostgresFence.stillOpen()), check);
+                        case AUTO_COMMIT -> Mono.error(FenceErrors.autoCommit(call.what()));
+                    };
+                    return inTransaction.doOnSuccess(passed -> holder.start(callers.session()));
+                })
+                .onErrorMap(e -> errors.own(call.what(), Stage.OPEN, e))
+                .then();
+    }
+
+    /** BEGIN and the check take one round trip. */
+    @Override
+    public Transaction.Form write(String resource, FencingToken token, @Nullable String operation) {
+        FenceCall call = operation == null ? fence.check(resource, token) : fence.checkOnce(resource, token, operation);
+        Function<Transaction<?>, Mono<Boolean>> open = transaction -> {
+            KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), transactions.options());
+            transaction.keepAliveDuringWork(holder);
+            Mono<Reply> check = ofFence(call, transaction.link().row(holder.limited(call)));
+            return Link.pipeline(PostgresDialect.begin(transaction, "BEGIN"), check)
+                    .map(reply -> operation == null || reply.isTrue());
+        };
+        return dialect.form(
+                operation == null ? fence.write(resource, token) : call.what(), open, PostgresFence.commit());
+    }
+
+    @Override
+    public void requireWrite(String sql) {
+        fence.requireWrite(sql);
+    }
+
+    @Override
+    public Update update(String resource, FencingToken token, String sql) {
+        return update(fence.update(resource, token, sql), () -> fence.confirm(resource, token));
+    }
+
+    @Override
+    public Update update(RowFence rows, String key, FencingToken token, String sql) {
+        return update(fence.update(rows, key, token, sql), () -> fence.confirm(rows, key, token));
+    }
+
+    /** With a count of 0, the server may not have evaluated the fence, so a second statement confirms the token. */
+    private Update update(FenceCall call, Supplier<FenceCall> confirm) {
+        return new Update(call.what(), call.first(), true, values -> transactions.ofUser(call.what(), link ->
+                PostgresDialect.confirmed(call.what(), link.send(Sql.of(call, values.list())))
+                        .flatMap(reply -> {
+                            if (!reply.rows().isEmpty()) {
+                                return Mono.just(reply.number());
+                            }
+                            return reply.count() > 0
+                                    ? Mono.just(reply.count())
+                                    : commit(link, confirm.get()).thenReturn(0L);
+                        })));
+    }
+
+    private Mono<String> ask(FenceCall call) {
+        return transactions.ask(call.what(), link -> link.row(call).map(Reply::text));
+    }
+
+    private Mono<Reply> committed(FenceCall call) {
+        return transactions.committed(call.what(), link -> commit(link, call));
+    }
+
+    private static Mono<Reply> commit(Link<?> link, FenceCall call) {
+        return PostgresDialect.confirmed(call.what(), link.send(call));
+    }
+
+    /** Explains the lock timeout of a statement that waits only for a fence. */
+    private Mono<Reply> ofFence(FenceCall call, Mono<Reply> statement) {
+        return statement.onErrorMap(e -> errors.ofFence(call.what(), e));
+    }
+}

@@ -1,0 +1,29 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.postgresql.FenceCall;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A statement with the values of its parameters.
+ *
+ * @param values the values in order; those of a user are in a form of the driver's choice
+ * @param isOfUser whether the text contains a user's statement
+ */
+public record Sql(String text, List<? extends @Nullable Object> values, boolean isOfUser) {
+    static Sql of(FenceCall call) {
+        return new Sql(call.sql(), call.parameters(), false);
+    }
+
+    public static Sql of(String text) {
+        return new Sql(text, List.of(), false);
+    }
+
+    /** Returns a call that contains a user's statement, with the call's parameters between those of the user. */
+    static Sql of(FenceCall call, List<? extends @Nullable Object> ofUser) {
+        List<@Nullable Object> values = new ArrayList<>(ofUser);
+        values.addAll(call.first(), call.parameters());
+        return new Sql(call.sql(), values, true);
+    }
+}

@@ -1,0 +1,141 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.GuardObservation;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
+import io.reactivelock.fencing.postgresql.RowFence;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+
+/**
+ * The guard on any driver and database. It rejects a call that would wait for itself, and reports to the observer.
+ * {@code R2dbcFencingGuard} describes the methods. Invalid arguments throw.
+ *
+ * @param <C> the driver's type of a connection
+ */
+public final class SqlGuard<C> {
+    private final Object database;
+    private final Transactions<C> transactions;
+    private final Fences fences;
+    private final GuardObservation observation;
+
+    /**
+     * The first guard of a JVM blocks while it reads its SQL from the class path.
+     *
+     * @param database the application's pool, which identifies the fences
+     */
+    public SqlGuard(Object database, Transactions<C> transactions, Leases leases) {
+        this.database = database;
+        this.transactions = transactions;
+        this.fences = transactions.dialect().fences(transactions, leases);
+        this.observation = GuardObservation.of(transactions.options());
+    }
+
+    public Mono<Void> createSchema() {
+        return observed(fences.createSchema());
+    }
+
+    public Mono<Void> verifySchema() {
+        return observed(fences.verifySchema());
+    }
+
+    public Mono<Void> enforce(String table, String resource) {
+        return observed(fences.enforce(table, resource));
+    }
+
+    public Mono<Void> lift(String table) {
+        return observed(fences.lift(table));
+    }
+
+    public Mono<Void> fenceRows(RowFence rows) {
+        return observed(fences.fenceRows(rows));
+    }
+
+    public Mono<Void> advance(String resource, FencingToken token) {
+        Fences.Call<Void> call = fences.advance(resource, token);
+        return advanced(outside(resource, call.what(), call.result()), resource, token);
+    }
+
+    public Mono<Void> advance(Map<String, FencingToken> tokens) {
+        Fences.Call<Void> call = fences.advance(tokens, this::progress);
+        return observed(NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
+    }
+
+    public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
+        return advanced(observed(fences.advance(rows, key, token)), rows.prefix() + key, token);
+    }
+
+    public Mono<Boolean> fenceOff(String resource, long upTo) {
+        Fences.Call<Boolean> call = fences.fenceOff(resource, upTo);
+        return outside(resource, call.what(), call.result());
+    }
+
+    public Mono<FencingToken> highestToken(String resource) {
+        return observed(fences.highestToken(resource)).flatMap(reply -> Mono.justOrEmpty(OperatorCalls.token(reply)));
+    }
+
+    public Mono<Void> check(C connection, String resource, FencingToken token) {
+        return observed(fences.check(callers(connection), resource, token)).onErrorStop(); // G11
+    }
+
+    public Mono<Void> check(C connection, Map<String, FencingToken> tokens) {
+        return observed(fences.check(callers(connection), tokens)).onErrorStop(); // G11
+    }
+
+    /** Runs the work in a guarded transaction, and at most once for an operation that is not null. */
+    public <T> Mono<T> write(
+            String resource,
+            FencingToken token,
+            @Nullable String operation,
+            Function<? super C, ? extends Publisher<? extends T>> work) {
+        Objects.requireNonNull(work, "work");
+        Transaction.Form form = fences.write(resource, token, operation);
+        Function<C, Publisher<T>> marked = new NestedWriteCheck(database, resource).mark(work);
+        return outside(resource, form.what(), transactions.run(form, transaction -> transaction.lend(marked)));
+    }
+
+    /** Validates a statement, for callers that learn the resource and token later. */
+    public void requireWrite(String sql) {
+        fences.requireWrite(sql);
+    }
+
+    public Update update(String resource, FencingToken token, String sql) {
+        Update update = fences.update(resource, token, sql);
+        return update.then(rows -> outside(resource, update.what(), rows));
+    }
+
+    public Update update(RowFence rows, String key, FencingToken token, String sql) {
+        return fences.update(rows, key, token, sql).then(this::observed);
+    }
+
+    private Link<C> callers(C connection) {
+        return transactions.ofCaller(Objects.requireNonNull(connection, "connection"));
+    }
+
+    private <T> Mono<T> outside(String resource, String what, Mono<T> call) {
+        return observed(new NestedWriteCheck(database, resource).refuseInside(what, call));
+    }
+
+    private Mono<Void> advanced(Mono<Void> advance, String resource, FencingToken token) {
+        return observation.isObserved()
+                ? Mono.fromSupplier(this::progress)
+                        .flatMap(advanced -> advance.doOnSuccess(done -> advanced.accept(resource, token)))
+                : advance;
+    }
+
+    /** Returns a listener that reports advances with the time since this moment. */
+    private BiConsumer<String, FencingToken> progress() {
+        long since = observation.moment();
+        return (resource, token) -> observation.advanced(resource, token, since);
+    }
+
+    private <T> Mono<T> observed(Mono<T> call) {
+        return observation.isObserved() ? call.doOnError(observation::ended) : call;
+    }
+}

@@ -1,0 +1,153 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.postgresql.OperationLimits;
+import io.reactivelock.fencing.postgresql.PostgresFence;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+
+/**
+ * Work that takes effect only once, on any driver and database. {@code Once} describes the methods. Immutable.
+ *
+ * @param <C> the driver's type of a connection
+ */
+public final class SqlOnce<C> {
+    /** The number of ids that one transaction deletes. */
+    private static final int BATCH = 1_000;
+
+    /** How often a waiting attempt starts again because another one came first. Each time, an attempt has failed. */
+    private static final int OVERTAKEN = 100;
+
+    private final Transactions<C> transactions;
+    private final Operations operations;
+    private final String consumer;
+    private final boolean explainsLoss;
+    private final Function<String, Operations.Operation> ids;
+    private final int maxResult;
+
+    /**
+     * The first instance of a JVM blocks while it reads its SQL from the class path.
+     *
+     * @param explainsLoss whether work that fails on a lost connection reports a transient error instead of its own
+     */
+    public SqlOnce(Transactions<C> transactions, String consumer, boolean explainsLoss) {
+        this.transactions = transactions;
+        this.operations = transactions.dialect().operations(transactions);
+        this.consumer = consumer;
+        this.explainsLoss = explainsLoss;
+        this.ids = operations.of(consumer, transactions.options().lockTimeout());
+        this.maxResult = PostgresFence.MAX_RESULT;
+        Operations.Operation unused = ids.apply("any"); // validates the consumer name
+    }
+
+    private SqlOnce(SqlOnce<C> other, Function<String, Operations.Operation> ids, int maxResult) {
+        this.transactions = other.transactions;
+        this.operations = other.operations;
+        this.consumer = other.consumer;
+        this.explainsLoss = other.explainsLoss;
+        this.ids = ids;
+        this.maxResult = maxResult;
+    }
+
+    public SqlOnce<C> maxWait(Duration value) {
+        OperationLimits.requireMaxWait(value, transactions.options().replyTimeout());
+        return new SqlOnce<>(this, operations.of(consumer, value), maxResult);
+    }
+
+    public SqlOnce<C> maxResult(int value) {
+        OperationLimits.requireMaxResult(value);
+        return new SqlOnce<>(this, ids, value);
+    }
+
+    public <T> Mono<T> run(String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
+        Objects.requireNonNull(work, "work");
+        return inOwn(
+                ids.apply(operation),
+                (transaction, start) -> start.isFirst() ? lend(transaction, work) : Mono.empty(),
+                OVERTAKEN);
+    }
+
+    public <T> Mono<T> run(C callers, String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
+        Objects.requireNonNull(work, "work");
+        Operations.Operation id = ids.apply(operation);
+        return transactions
+                .inCallers(callers, id.what(), id.begin())
+                .onErrorStop() // G11
+                .flatMap(start -> start.isFirst() ? Transaction.firstValue(callers, work) : Mono.empty());
+    }
+
+    public Mono<String> remember(String operation, Function<? super C, ? extends Publisher<String>> work) {
+        Objects.requireNonNull(work, "work");
+        Operations.Operation id = ids.apply(operation);
+        return inOwn(
+                id,
+                (transaction, start) -> start.isFirst()
+                        ? this.<String>lend(transaction, work).flatMap(result -> store(transaction.link(), id, result))
+                        : Mono.justOrEmpty(start.result()),
+                OVERTAKEN);
+    }
+
+    public Mono<String> remember(C callers, String operation, Function<? super C, ? extends Publisher<String>> work) {
+        Objects.requireNonNull(work, "work");
+        Operations.Operation id = ids.apply(operation);
+        return transactions
+                .inCallers(callers, id.what(), id.begin())
+                .onErrorStop() // G11
+                .flatMap(start -> start.isFirst()
+                        ? Transaction.<C, String>firstValue(callers, work)
+                                .flatMap(result -> store(transactions.join(callers, id.what()), id, result))
+                        : Mono.justOrEmpty(start.result()));
+    }
+
+    /** Runs the work in the same kind of transaction, without an id. */
+    public <T> Mono<T> runWithoutId(Function<? super C, ? extends Publisher<? extends T>> work) {
+        return transactions.run(
+                transactions.dialect().unfenced("work without an operation id"), transaction -> lend(transaction, work));
+    }
+
+    public Mono<Long> forget(Duration age) {
+        return inBatches(operations.forget(null, age, BATCH));
+    }
+
+    public Mono<Long> forgetOwn(Duration age) {
+        return inBatches(operations.forget(consumer, age, BATCH));
+    }
+
+    private static Mono<Long> inBatches(Mono<Long> batch) {
+        return batch.expand(forgotten -> forgotten < BATCH ? Mono.empty() : batch)
+                .reduce(0L, Long::sum);
+    }
+
+    private <T> Mono<T> lend(Transaction<C> transaction, Function<? super C, ? extends Publisher<? extends T>> work) {
+        if (explainsLoss) {
+            transaction.explainLoss();
+        }
+        return transaction.lend(work);
+    }
+
+    private Mono<String> store(Link<?> link, Operations.Operation id, String result) {
+        return id.memory().store(link, result, maxResult).thenReturn(result);
+    }
+
+    /** Starts again only before the work, so that one subscription calls the work at most once. */
+    private <T> Mono<T> inOwn(
+            Operations.Operation id, BiFunction<Transaction<C>, Operations.Start, Mono<T>> work, int repeats) {
+        return Mono.defer(() -> {
+            AtomicBoolean begun = new AtomicBoolean();
+            return transactions
+                    .run(transactions.dialect().unfenced(id.what()), transaction -> id.begin()
+                            .apply(transaction.link())
+                            .flatMap(start -> {
+                                begun.set(true);
+                                return work.apply(transaction, start);
+                            }))
+                    .onErrorResume(
+                            e -> !begun.get() && repeats > 0 && operations.isOvertaken(e),
+                            e -> inOwn(id, work, repeats - 1));
+        });
+    }
+}

@@ -1,0 +1,50 @@
+package io.reactivelock.fencing.internal;
+
+import java.util.List;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+/**
+ * One connection of a driver. A session knows no fence, token or retry.
+ *
+ * @param <C> the driver's type of a connection
+ */
+public interface SqlSession<C> {
+    /** A driver's knowledge of the server's transaction. */
+    enum State {
+        /** A transaction is open, or the next statement would open one. */
+        OPEN,
+        AUTO_COMMIT,
+        UNKNOWN
+    }
+
+    /**
+     * Sends a statement, and emits its whole reply. Statements leave in the order of their subscriptions, in one round
+     * trip if the driver pipelines. A cancel must not leave the reply to another reader.
+     */
+    Mono<Reply> send(Sql statement);
+
+    /** Sends statements without parameters until one fails, and emits the last reply. */
+    Mono<Reply> sendAll(List<String> statements);
+
+    /** Returns the state after the last reply, without a round trip. */
+    State state();
+
+    /** Tells whether the connection is still open, without a round trip. */
+    Mono<Boolean> isConnected();
+
+    /** Returns an object that stays the same for each borrower of this connection. */
+    Object identity();
+
+    /** Returns the connection for a user's work. Each of its requests must pass the gate. */
+    C handle(Gate gate);
+
+    /** Sends the cancel request of the wire protocol, if there is one. It must hit no statement of a later borrower. */
+    Mono<Void> interrupt();
+
+    /** Opens a second session without waiting for this one, which the protocol has given up. */
+    Mono<SqlSession<C>> second();
+
+    /** Returns the connection to its pool, or ends it for good, and then runs the callback. */
+    void close(boolean isUnusable, Context context, Runnable then);
+}

@@ -1,0 +1,179 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.reactivestreams.Publisher;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Signal;
+import reactor.util.context.Context;
+
+/**
+ * One transaction of the guard, from its first statement to its last. {@link Transactions} has the table of outcomes.
+ *
+ * @param <C> the driver's type of a connection
+ */
+public final class Transaction<C> {
+    private final Form form;
+    private final Link<C> link;
+    private final Dialect dialect;
+    private final Context context;
+    private final Interrupts interrupts;
+    private KeepAlive keepAlive = KeepAlive.NONE;
+    private boolean wasLent;
+    private boolean hasFailedWork;
+    private boolean explainsLoss;
+
+    /**
+     * The statements that begin a transaction, and commit exactly that transaction.
+     *
+     * @param what the description of the operation, for error messages
+     * @param open begins the transaction, and emits whether the work must run
+     */
+    record Form(
+            String what, Function<Transaction<?>, Mono<Boolean>> open, Function<Transaction<?>, Mono<?>> commit) {}
+
+    Transaction(Form form, Link<C> link, Dialect dialect, Context context) {
+        this.form = form;
+        this.link = link;
+        this.dialect = dialect;
+        this.context = context;
+        this.interrupts = new Interrupts(link);
+    }
+
+    /** Runs work to its end, because a cancel after its first value would skip its remaining statements. */
+    public static <C, T> Mono<T> firstValue(C connection, Function<? super C, ? extends Publisher<? extends T>> work) {
+        return Flux.<T>defer(() -> start(connection, work)).reduce((first, later) -> first);
+    }
+
+    /**
+     * Calls the work and turns anything it throws into an error signal. Reactor would rethrow an {@code Error} and leave
+     * the transaction open. {@code hide()} keeps operators from unwrapping the signal and throwing it again.
+     */
+    public static <C, T> Flux<T> start(C connection, Function<? super C, ? extends Publisher<? extends T>> work) {
+        try {
+            return Flux.from(work.apply(connection));
+        } catch (Throwable e) {
+            return Flux.<T>error(e).hide();
+        }
+    }
+
+    Link<C> link() {
+        return link;
+    }
+
+    /** Returns the subscriber's own Context. */
+    Context context() {
+        return context;
+    }
+
+    void interruptBy(Supplier<Mono<Void>> request) {
+        interrupts.by(request);
+    }
+
+    void keepAliveDuringWork(KeepAlive value) {
+        keepAlive = value;
+    }
+
+    /** Reports work that fails on a lost connection as a transient error of the guard. */
+    void explainLoss() {
+        explainsLoss = true;
+    }
+
+    /** Tells whether a user's work has had the connection, and so could have ended the transaction. */
+    boolean wasLent() {
+        return wasLent;
+    }
+
+    <T> Mono<T> run(Function<Transaction<C>, Mono<T>> body) {
+        link.cancellation().subscribe(null, cancelled -> interrupts.start());
+        return Mono.defer(() -> form.open().apply(this))
+                .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))
+                .flatMap(isToRun -> isToRun ? body.apply(this) : Mono.empty())
+                .singleOptional()
+                .flatMap(value -> commit().then(Mono.justOrEmpty(value)))
+                .onErrorResume(this::rollBack);
+    }
+
+    /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
+    <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
+        wasLent = true;
+        Gate gate = new Gate(form.what(), link.session());
+        Disposable signs = keepAlive.start(link.session());
+        Mono<T> value = firstValue(link.session().handle(gate), work);
+        return link.unlessCancelled(value.contextWrite(ofProtocol -> context))
+                .materialize()
+                .flatMap(end -> {
+                    signs.dispose();
+                    return afterWork(gate, end);
+                });
+    }
+
+    private <T> Mono<T> afterWork(Gate gate, Signal<T> end) {
+        boolean isQuiet = gate.revoke();
+        hasFailedWork = end.isOnError();
+        Throwable failure = hasFailedWork ? end.getThrowable() : gate.misuse();
+        Mono<T> outcome = failure == null ? Mono.justOrEmpty(end.get()) : fail(failure);
+        if (isQuiet) {
+            return outcome;
+        }
+        if (failure != null) {
+            interrupts.start();
+        }
+        return link.limit(gate.quiet())
+                .onErrorResume(timeout -> interrupts.giveUp().then(fail(failure == null ? outlasted(timeout) : failure)))
+                .then(outcome);
+    }
+
+    private FencingGuardException outlasted(Throwable timeout) {
+        String message = ": a statement outlasted the work, so nothing was committed: " + timeout.getMessage();
+        return new FencingGuardException(Kind.TRANSIENT, form.what() + message, null);
+    }
+
+    private Mono<?> commit() {
+        Mono<Boolean> isConnected = interrupts.end().then(link.session().isConnected());
+        return isConnected.flatMap(connected -> {
+            if (link.isCancelled()) {
+                return link.unlessCancelled(Mono.never());
+            }
+            if (!connected || link.isUnusable()) {
+                link.markUnusable();
+                return Mono.error(FenceErrors.closedBeforeCommit(form.what()));
+            }
+            return form.commit().apply(this);
+        });
+    }
+
+    /** After a cancel, the interrupts go on until the rollback's reply, which queues behind a half-read statement. */
+    private <T> Mono<T> rollBack(Throwable failure) {
+        return (link.isCancelled() ? Mono.<Void>empty() : interrupts.end())
+                .then(Mono.defer(() -> link.isUnusable() ? Mono.empty() : dialect.rollBack(link)))
+                .thenReturn(failure)
+                .onErrorResume(e -> Mono.just(notRolledBack(failure, e)))
+                .delayUntil(reported -> interrupts.end())
+                .flatMap(Transaction::fail);
+    }
+
+    private Throwable notRolledBack(Throwable failure, Throwable error) {
+        link.markUnusable();
+        if (explainsLoss && hasFailedWork && !interrupts.wasSent()) {
+            String message = form.what() + ": connection lost before the commit: " + failure;
+            return new FencingGuardException(Kind.TRANSIENT, message, failure);
+        }
+        // a driver can reuse one exception for all lost connections, and it cannot suppress itself
+        if (error != failure && !link.isCancelled()) {
+            failure.addSuppressed(error);
+        }
+        return failure;
+    }
+
+    /** Signals any error, even one that Reactor would throw as fatal. */
+    static <T> Mono<T> fail(Throwable error) {
+        return Mono.<T>error(error).hide();
+    }
+}

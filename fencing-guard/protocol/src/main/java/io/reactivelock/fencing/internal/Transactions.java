@@ -1,0 +1,162 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.sql.internal.ForeignTransactionException;
+import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.NoConnectionException;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+/**
+ * Runs each call of a guard or a tool on a borrowed connection, and returns that connection before the result.
+ *
+ * <pre>{@code
+ * stage      event                         reported error              connection
+ * ---------  ----------------------------  --------------------------  ----------------------------------------
+ * borrow     none in time, or refused      transient; login permanent  a late one goes back unused
+ * any        a foreign transaction         permanent after 11 in a row closed without a commit; the call repeats
+ * open       stale token, server's error   translated                  rolled back, reused
+ * work       fails, or misuses its handle  the work's own, or misuse   statements interrupted, rolled back
+ * work       the subscriber cancels        none                        statements interrupted, rolled back
+ * work       a request outlasts it         transient                   closed after the reply timeout
+ * to commit  lost, or no reply             transient                   closed
+ * commit     server's error                translated                  rolled back, reused
+ * commit     lost, or no reply             unknown                     closed
+ * commit     the subscriber cancels        none                        the commit goes on
+ * rollback   fails                         the first error             closed
+ * any        the server is read-only       transient                   closed
+ * }</pre>
+ *
+ * <p>A statement in auto-commit is at the stage "commit" from its start.
+ *
+ * @param <C> the driver's type of a connection
+ */
+public final class Transactions<C> {
+    /** The number of foreign transactions that a call discards before it fails: the default size of a pool. */
+    private static final int OTHERS = 10;
+
+    private final SqlPool<C> pool;
+    private final FencingGuardOptions options;
+    private final Dialect dialect;
+    private final ReplyTimeouts timeouts;
+    private final Lender<Link<C>> lender;
+
+    public Transactions(SqlPool<C> pool, FencingGuardOptions options) {
+        this.pool = pool;
+        this.options = Objects.requireNonNull(options, "options");
+        this.dialect = pool.isMySql() ? new MySqlDialect(pool, options) : new PostgresDialect(pool, options);
+        this.timeouts = new ReplyTimeouts(options.replyTimeout());
+        this.lender = new Lender<>(pool.borrow().map(session -> new Link<>(session, dialect, timeouts)), timeouts);
+    }
+
+    public FencingGuardOptions options() {
+        return options;
+    }
+
+    Dialect dialect() {
+        return dialect;
+    }
+
+    /** Runs read-only statements. A lost reply is transient, because they change nothing. */
+    <T> Mono<T> ask(String what, Function<Link<?>, Mono<T>> statements) {
+        return inAutoCommit(what, false, statements, e -> dialect.own(what, Stage.OPEN, e));
+    }
+
+    /** Runs the guard's own statements in auto-commit. */
+    public <T> Mono<T> committed(String what, Function<Link<?>, Mono<T>> statements) {
+        return inAutoCommit(what, false, statements, e -> dialect.own(what, Stage.COMMIT, e));
+    }
+
+    /** Like {@link #committed}, for procedures that reject a foreign transaction themselves. */
+    <T> Mono<T> procedures(String what, Function<Link<?>, Mono<T>> calls) {
+        return inAutoCommit(what, true, calls, e -> dialect.own(what, Stage.COMMIT, e));
+    }
+
+    /** Like {@link #committed}, but the errors of a user's SQL pass through. */
+    <T> Mono<T> ofUser(String what, Function<Link<?>, Mono<T>> statements) {
+        return inAutoCommit(what, false, statements, e -> dialect.ofUser(what, Stage.COMMIT, e));
+    }
+
+    /** Runs a user's work in a transaction without a fence, at READ COMMITTED. Needs no schema. */
+    public <T> Mono<T> around(String what, Function<? super C, ? extends Publisher<? extends T>> work) {
+        return run(dialect.unfenced(what), transaction -> transaction.lend(work));
+    }
+
+    /** Begins a transaction, runs the body unless the form skips it, and commits. A cancel stops only lent work. */
+    <T> Mono<T> run(Transaction.Form form, Function<Transaction<C>, Mono<T>> body) {
+        return Mono.deferContextual(context ->
+                borrow(form.what(), link -> new Transaction<>(form, link, dialect, Context.of(context)).run(body)));
+    }
+
+    /** Runs a tool's own statements in a caller's transaction. */
+    public <T> Mono<T> inCallers(C connection, String what, Function<Link<?>, Mono<T>> statements) {
+        return Mono.defer(() -> statements.apply(join(connection, what)))
+                .onErrorMap(e -> dialect.own(what, Stage.OPEN, e));
+    }
+
+    /** Returns the link to a caller's transaction, and throws if the driver knows that none is open. */
+    public Link<C> join(C connection, String what) {
+        Link<C> link = ofCaller(connection);
+        if (link.session().state() == SqlSession.State.AUTO_COMMIT) {
+            throw FenceErrors.autoCommit(what);
+        }
+        return link;
+    }
+
+    Link<C> ofCaller(C connection) {
+        return new Link<>(pool.ofCaller(connection), dialect, timeouts);
+    }
+
+    /** Translates the error of a user's statement in an open transaction, if it concerns the guard. */
+    public Throwable explain(String what, Throwable error) {
+        return dialect.ofUser(what, Stage.OPEN, error);
+    }
+
+    /** Looks at the state afterwards too, because a driver can learn of a foreign transaction from the reply. */
+    private <T> Mono<T> inAutoCommit(
+            String what, boolean checksItself, Function<Link<?>, Mono<T>> statements, UnaryOperator<Throwable> explain) {
+        return borrow(what, link -> {
+            Mono<T> sent = Mono.defer(() -> statements.apply(link));
+            boolean isToProbe = !checksItself && link.session().state() == SqlSession.State.UNKNOWN;
+            return (isToProbe ? dialect.unlessInTransaction(link, what, sent) : sent)
+                    .materialize()
+                    .flatMap(end -> {
+                        if (link.session().state() == SqlSession.State.OPEN) {
+                            return Mono.error(link.foreignTransaction());
+                        }
+                        Throwable error = end.getThrowable();
+                        return error == null ? Mono.justOrEmpty(end.get()) : Transaction.fail(explain.apply(error));
+                    });
+        });
+    }
+
+    private <T> Mono<T> borrow(String what, Function<Link<C>, Mono<T>> body) {
+        Mono<T> attempt = lender.lend(link -> link.session().state() == SqlSession.State.OPEN
+                ? Mono.error(link.foreignTransaction())
+                : body.apply(link).onErrorResume(e -> dialect.failed(link, e)));
+        return onCleanConnection(what, attempt, OTHERS).onErrorStop(); // G11
+    }
+
+    private <T> Mono<T> onCleanConnection(String what, Mono<T> attempt, int others) {
+        return attempt.onErrorResume(error -> {
+            if (error instanceof ForeignTransactionException) {
+                return others > 0
+                        ? onCleanConnection(what, attempt, others - 1)
+                        : Mono.error(FenceErrors.transactionOpen(what));
+            }
+            if (error instanceof NoConnectionException) {
+                Throwable cause = error.getCause();
+                return Mono.error(
+                        cause == null ? FenceErrors.noConnection(what, options) : dialect.ofConnecting(what, cause));
+            }
+            return Transaction.fail(error);
+        });
+    }
+}

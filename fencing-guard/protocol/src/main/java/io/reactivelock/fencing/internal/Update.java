@@ -1,0 +1,32 @@
+package io.reactivelock.fencing.internal;
+
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * A user's checked statement that still lacks the values of its parameters.
+ *
+ * @param what the description of the operation, for error messages
+ * @param parameters the number of the user's parameters, or {@link #UNCOUNTED}
+ * @param isNumbered whether the parameters have the names $1, $2 and so on
+ * @param run emits the number of rows written
+ */
+public record Update(String what, int parameters, boolean isNumbered, Function<Values, Mono<Long>> run) {
+    /** The parameters of a statement that runs unchanged, so that the driver and the server check them. */
+    public static final int UNCOUNTED = -1;
+
+    Update then(UnaryOperator<Mono<Long>> step) {
+        return new Update(what, parameters, isNumbered, run.andThen(step));
+    }
+
+    /**
+     * The user's values, in a form of the driver's choice.
+     *
+     * @param list one value for each parameter
+     * @param isRepeatable whether the driver can send the values twice
+     */
+    public record Values(List<? extends @Nullable Object> list, boolean isRepeatable) {}
+}

@@ -1,0 +1,122 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Result;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.Gate;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscription;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
+import reactor.util.context.Context;
+
+/**
+ * A driver's publisher that counts at the gate from its subscription to its end. A cancel waits for the first signal,
+ * which proves that the driver has sent the request.
+ */
+final class GatedRequest extends Flux<Object> {
+    private final Publisher<?> source;
+    private final R2dbcHandle handle;
+
+    GatedRequest(Publisher<?> source, R2dbcHandle handle) {
+        this.source = source;
+        this.handle = handle;
+    }
+
+    @Override
+    public void subscribe(CoreSubscriber<? super Object> actual) {
+        Gate.Request request;
+        try {
+            request = handle.admit();
+        } catch (FencingGuardException refusal) {
+            Operators.error(actual, refusal);
+            return;
+        }
+        Passage passage = new Passage(actual, request);
+        actual.onSubscribe(passage);
+        if (passage.isWithdrawn) {
+            request.end();
+        } else {
+            Flux.from(source).subscribe(passage);
+        }
+    }
+
+    private final class Passage extends Operators.DeferredSubscription implements CoreSubscriber<Object> {
+        private final CoreSubscriber<? super Object> actual;
+        private final Gate.Request request;
+        private final AtomicBoolean hasEnded = new AtomicBoolean();
+        private volatile boolean isWithdrawn;
+        private volatile boolean isAnswered;
+
+        Passage(CoreSubscriber<? super Object> actual, Gate.Request request) {
+            this.actual = actual;
+            this.request = request;
+        }
+
+        @Override
+        public Context currentContext() {
+            return actual.currentContext();
+        }
+
+        @Override
+        public void onSubscribe(Subscription subscription) {
+            set(subscription);
+        }
+
+        @Override
+        public void onNext(Object value) {
+            Object lent = handle.emitsResults() ? handle.lent(value, request) : value;
+            if (!isWithdrawn) {
+                actual.onNext(lent);
+            } else if (handle.emitsResults()) {
+                // the unread rows of a dropped result would stall the connection
+                Flux.from(((Result) lent).getRowsUpdated()).onErrorComplete().subscribe();
+            }
+            isAnswered = true;
+            if (isWithdrawn) {
+                stop();
+            }
+        }
+
+        @Override
+        public void onError(Throwable error) {
+            end();
+            if (!isWithdrawn) {
+                actual.onError(error);
+            }
+        }
+
+        @Override
+        public void onComplete() {
+            end();
+            if (!isWithdrawn) {
+                actual.onComplete();
+            }
+        }
+
+        @Override
+        public void cancel() {
+            isWithdrawn = true;
+            if (isAnswered) {
+                stop();
+            } else {
+                request(1);
+            }
+        }
+
+        private void end() {
+            if (hasEnded.compareAndSet(false, true)) {
+                request.end();
+            }
+        }
+
+        private void stop() {
+            if (hasEnded.compareAndSet(false, true)) {
+                super.cancel();
+                handle.cancelled(request);
+            }
+        }
+    }
+}

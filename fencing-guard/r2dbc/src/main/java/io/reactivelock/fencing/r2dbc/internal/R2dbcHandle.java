@@ -1,0 +1,108 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Batch;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Statement;
+import io.r2dbc.spi.Wrapped;
+import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.Handle;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.sql.internal.PooledConnections;
+import java.lang.reflect.Method;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * A connection, statement, batch or result in a user's work. Each of their publishers passes the gate when it is
+ * subscribed. Results need that too: r2dbc-postgresql sends a bound statement only when its result is read.
+ */
+final class R2dbcHandle extends Handle {
+    private static final Set<String> ENDINGS =
+            Set.of("beginTransaction", "commitTransaction", "rollbackTransaction", "setAutoCommit");
+
+    private static final ClassValue<Class<?>[]> INTERFACES = interfaces(type ->
+            type.getName().equals("io.r2dbc.postgresql.api.CopyInBuilder")
+                    || Stream.of(Connection.class, Statement.class, Batch.class, Result.class, Wrapped.class)
+                            .anyMatch(role -> role.isAssignableFrom(type)));
+
+    private final R2dbcSession session;
+
+    /** The execution that has emitted this result. */
+    private final Gate.@Nullable Request execution;
+
+    /** Whether this statement has several sets of parameters. */
+    private volatile boolean isSeries;
+
+    private R2dbcHandle(Object target, Gate gate, R2dbcSession session, Gate.@Nullable Request execution) {
+        super(target, gate);
+        this.session = session;
+        this.execution = execution;
+    }
+
+    static Connection of(R2dbcSession session, Gate gate) {
+        return (Connection) new R2dbcHandle(session.connection(), gate, session, null).proxy(INTERFACES);
+    }
+
+    @Override
+    protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
+        String name = method.getName();
+        Object receiver = target;
+        if (target instanceof Connection lent) {
+            if (name.equals("close")) {
+                return Mono.empty(); // the guard closes the connection after the transaction
+            }
+            if (ENDINGS.contains(name)) {
+                return Mono.error(() -> gate.refuse(name));
+            }
+            // a pool's wrapper throws after its return, but a late statement must reach the gate and its warning
+            if (gate.isRevoked() && method.getDeclaringClass() == Connection.class) {
+                receiver = PooledConnections.bare(lent);
+            }
+        } else if (name.equals("add")) {
+            isSeries = true;
+        }
+        Object value = method.invoke(receiver, arguments);
+        if (value == null || value == target || name.equals("getNotifications")) {
+            return value;
+        }
+        if (value instanceof Publisher<?> request) {
+            Flux<Object> gated = new GatedRequest(request, this);
+            return request instanceof Mono ? Mono.fromDirect(gated) : gated;
+        }
+        Object lent = lent(value, execution);
+        // unwrap(type) can ask for a class, which no proxy extends
+        return name.equals("unwrap") && arguments != null && arguments[0] instanceof Class<?> type && !type.isInstance(lent)
+                ? value
+                : lent;
+    }
+
+    Gate.Request admit() {
+        return gate.admit(execution);
+    }
+
+    Object lent(Object value, Gate.@Nullable Request emittedBy) {
+        return new R2dbcHandle(value, gate, session, emittedBy).proxy(INTERFACES);
+    }
+
+    /** Tells whether this object's publishers emit results. The values of a result belong to the user. */
+    boolean emitsResults() {
+        return target instanceof Statement || target instanceof Batch;
+    }
+
+    /**
+     * Ends a cancelled request. r2dbc-mariadb sends each set of parameters from its own thread, possibly during the
+     * cancel. A further reply comes from the same thread, and so proves that it has stopped.
+     */
+    void cancelled(Gate.Request request) {
+        if (isSeries) {
+            session.send(Sql.of("SELECT 1")).subscribe(null, failed -> request.end(), request::end);
+        } else {
+            request.end();
+        }
+    }
+}

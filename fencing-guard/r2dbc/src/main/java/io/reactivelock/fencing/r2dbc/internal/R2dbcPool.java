@@ -1,0 +1,110 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.R2dbcException;
+import io.r2dbc.spi.R2dbcRollbackException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.SqlPool;
+import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.netty.channel.AbortedException;
+
+/** An application's {@link ConnectionFactory} as a source of sessions. */
+public final class R2dbcPool implements SqlPool<Connection> {
+    /** The message with which r2dbc-mysql fails the statements that were waiting when their connection broke. */
+    private static final String QUEUE_DISPOSED = "Request queue was disposed";
+
+    private final ConnectionFactory factory;
+    private final boolean isMySql;
+    private final ReplyTimeouts timeouts;
+
+    private R2dbcPool(ConnectionFactory factory, FencingGuardOptions options) {
+        this.factory = Objects.requireNonNull(factory, "pool");
+        this.isMySql = isMySql(factory);
+        this.timeouts = new ReplyTimeouts(Objects.requireNonNull(options, "options").replyTimeout());
+    }
+
+    public static Transactions<Connection> transactions(ConnectionFactory factory, FencingGuardOptions options) {
+        return new Transactions<>(new R2dbcPool(factory, options), options);
+    }
+
+    /** Tells whether the factory's metadata, which pools and proxies pass on, names MySQL or MariaDB. */
+    public static boolean isMySql(ConnectionFactory factory) {
+        try {
+            String name = factory.getMetadata().getName().toLowerCase(Locale.ROOT);
+            return name.contains("mysql") || name.contains("mariadb");
+        } catch (RuntimeException noMetadata) { // a routing factory without a default target has none
+            return false;
+        }
+    }
+
+    @Override
+    public boolean isMySql() {
+        return isMySql;
+    }
+
+    @Override
+    public Mono<SqlSession<Connection>> borrow() {
+        return borrow(factory);
+    }
+
+    /** Bypasses the pool, whose connections may all be waiting for the statement that is to be interrupted. */
+    Mono<SqlSession<Connection>> bypass() {
+        return borrow(PooledConnections.bare(factory));
+    }
+
+    private Mono<SqlSession<Connection>> borrow(ConnectionFactory from) {
+        return Mono.<Connection>defer(() -> Mono.from(from.create()))
+                .map(connection -> new R2dbcSession(this, connection, true));
+    }
+
+    @Override
+    public SqlSession<Connection> ofCaller(Connection connection) {
+        return new R2dbcSession(this, connection, false);
+    }
+
+    ReplyTimeouts timeouts() {
+        return timeouts;
+    }
+
+    @Override
+    public @Nullable String state(Throwable error) {
+        if (!(error instanceof R2dbcException answer)) {
+            return isLost(error) ? FenceErrors.LOST : null;
+        }
+        String state = answer.getSqlState();
+        if (error instanceof R2dbcRollbackException && (state == null || !state.startsWith("40"))) {
+            // the driver raises this when COMMIT is answered with ROLLBACK: the work continued after an error
+            return "25P02";
+        }
+        return state == null ? FenceErrors.LOST : state;
+    }
+
+    /** The drivers report their own failures with a number below 1000, or with 9000. */
+    @Override
+    public int number(Throwable error) {
+        if (error instanceof R2dbcException answer) {
+            int number = answer.getErrorCode();
+            return number < 1000 || number == 9000 ? MySqlErrors.LOST : number;
+        }
+        return isLost(error) ? MySqlErrors.LOST : MySqlErrors.NONE;
+    }
+
+    private static boolean isLost(Throwable error) {
+        return error instanceof TimeoutException
+                || error instanceof IOException
+                || error instanceof AbortedException
+                || (error instanceof IllegalStateException && QUEUE_DISPOSED.equals(error.getMessage()));
+    }
+}

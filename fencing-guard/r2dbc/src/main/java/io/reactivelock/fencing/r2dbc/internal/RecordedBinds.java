@@ -1,0 +1,133 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+
+import io.r2dbc.spi.Blob;
+import io.r2dbc.spi.Clob;
+import io.r2dbc.spi.Parameter;
+import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Statement;
+import io.reactivelock.fencing.internal.Update;
+import java.io.Closeable;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.ObjIntConsumer;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+
+/**
+ * The parameters of a user's {@code update}. They are recorded, because the user binds once and must not reach the
+ * fence's parameters, and the guard may send the statement in two forms.
+ */
+public final class RecordedBinds implements Statement {
+    /** The most parameters that the wire protocols can carry. */
+    private static final int MOST = 65_535;
+
+    private static final Pattern NUMBERED = Pattern.compile("[$][0-9]{1,5}");
+
+    /** Leaves the complaint about a missing value to the driver. */
+    private static final Bind UNBOUND = (statement, index) -> {};
+
+    private final Update update;
+    private final List<Bind> binds;
+    private final List<Bind> named = new ArrayList<>(0);
+    private boolean isRepeatable = true;
+
+    /** A user's value, which binds itself at the index that it has in the final statement. */
+    interface Bind extends ObjIntConsumer<Statement> {}
+
+    private RecordedBinds(Update update) {
+        this.update = update;
+        this.binds = new ArrayList<>(Collections.nCopies(Math.max(0, update.parameters()), UNBOUND));
+    }
+
+    /** Calls the user's function for each subscription, and sends the statement with its values. */
+    public static Mono<Long> run(Update update, UnaryOperator<Statement> bind) {
+        Objects.requireNonNull(bind, "bind");
+        return Mono.defer(() -> {
+            RecordedBinds recorded = new RecordedBinds(update);
+            Objects.requireNonNull(bind.apply(recorded), "bind returned null");
+            recorded.binds.addAll(recorded.named);
+            return update.run().apply(new Update.Values(recorded.binds, recorded.isRepeatable));
+        });
+    }
+
+    @Override
+    public Statement bind(int index, Object value) {
+        Object plain = Objects.requireNonNull(value, "value") instanceof Parameter typed ? typed.getValue() : value;
+        // a driver consumes streams and buffers
+        isRepeatable &= !(plain instanceof Blob
+                || plain instanceof Clob
+                || plain instanceof ByteBuffer
+                || plain instanceof Closeable);
+        return set(index, (statement, position) -> statement.bind(position, value));
+    }
+
+    @Override
+    public Statement bindNull(int index, Class<?> type) {
+        return set(index, (statement, position) -> statement.bindNull(position, type));
+    }
+
+    @Override
+    public Statement bind(String name, Object value) {
+        return isCounted() ? bind(index(name), value) : add((statement, position) -> statement.bind(name, value));
+    }
+
+    @Override
+    public Statement bindNull(String name, Class<?> type) {
+        return isCounted() ? bindNull(index(name), type) : add((statement, position) -> statement.bindNull(name, type));
+    }
+
+    @Override
+    public Statement add() {
+        throw new IllegalStateException("update() takes one set of parameters; use write() for a batch");
+    }
+
+    @Override
+    public Statement returnGeneratedValues(String... columns) {
+        throw new IllegalStateException("update() returns only a row count; use write() for generated values");
+    }
+
+    @Override
+    public Publisher<? extends Result> execute() {
+        throw new IllegalStateException("bind must return the statement without executing it");
+    }
+
+    private boolean isCounted() {
+        return update.parameters() != Update.UNCOUNTED;
+    }
+
+    private Statement add(Bind byName) {
+        named.add(byName);
+        return this;
+    }
+
+    private Statement set(int index, Bind bind) {
+        if (index < 0 || index >= (isCounted() ? update.parameters() : MOST)) {
+            throw new IndexOutOfBoundsException("the statement has " + (isCounted() ? update.parameters() : "fewer")
+                    + " parameters, so index " + index + " is out of range");
+        }
+        while (binds.size() <= index) {
+            binds.add(UNBOUND);
+        }
+        binds.set(index, bind);
+        return this;
+    }
+
+    /** Converts a parameter name ($1, $2 and so on) to its zero-based index. */
+    private int index(String name) {
+        if (!update.isNumbered()) {
+            throw new IllegalArgumentException(
+                    "the statement has no named parameter " + excerpt(name) + "; on MySQL, write ? and bind by index");
+        }
+        if (!NUMBERED.matcher(name).matches()) {
+            throw new IllegalArgumentException("a parameter name must be $1, $2 and so on, but was " + excerpt(name));
+        }
+        return Integer.parseInt(name, 1, name.length(), 10) - 1;
+    }
+}

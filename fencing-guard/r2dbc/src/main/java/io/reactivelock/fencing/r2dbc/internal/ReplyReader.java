@@ -1,0 +1,65 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Row;
+import io.r2dbc.spi.RowMetadata;
+import io.r2dbc.spi.Statement;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.sql.internal.PostgresMessages;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Reads the reply to a statement to its end, because an auto-commit statement is committed only then. */
+final class ReplyReader {
+    private final boolean isMySql;
+    private final List<List<@Nullable Object>> rows = new ArrayList<>();
+    private final List<Reply.Notice> notices = new ArrayList<>();
+    private long count = -1;
+    private @Nullable Throwable error;
+
+    private ReplyReader(boolean isMySql) {
+        this.isMySql = isMySql;
+    }
+
+    /** Filters the segments, because {@code Result.flatMap} would subscribe once for each. */
+    static Mono<Reply> read(Statement statement, boolean isMySql) {
+        ReplyReader reader = new ReplyReader(isMySql);
+        return Flux.from(statement.execute())
+                .concatMap(result -> result.filter(reader::isRow).map(reader::add))
+                .then(Mono.defer(reader::reply));
+    }
+
+    private boolean isRow(Result.Segment segment) {
+        if (segment instanceof Result.UpdateCount written) {
+            count = written.value();
+        } else if (segment instanceof Result.Message message) {
+            if (!isMySql && !PostgresMessages.isError(message)) {
+                notices.add(new Reply.Notice(message.sqlState(), PostgresMessages.routine(message), message.message()));
+            } else if (error == null) {
+                error = message.exception();
+            }
+        }
+        return segment instanceof Result.RowSegment;
+    }
+
+    /** A text in a binary character set arrives as bytes. */
+    private boolean add(Row row, RowMetadata metadata) {
+        int columns = metadata.getColumnMetadatas().size();
+        List<@Nullable Object> values = new ArrayList<>(columns);
+        for (int i = 0; i < columns; i++) {
+            Object value = row.get(i);
+            Object wrapped = value instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : value;
+            values.add(wrapped instanceof ByteBuffer bytes ? StandardCharsets.UTF_8.decode(bytes).toString() : value);
+        }
+        return rows.add(values);
+    }
+
+    private Mono<Reply> reply() {
+        return error == null ? Mono.just(new Reply(rows, count, notices)) : Mono.error(error);
+    }
+}

@@ -1,0 +1,68 @@
+package io.reactivelock.pgguard;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.Handle;
+import io.vertx.core.Future;
+import io.vertx.sqlclient.Cursor;
+import io.vertx.sqlclient.PreparedStatement;
+import io.vertx.sqlclient.Query;
+import io.vertx.sqlclient.RowStream;
+import io.vertx.sqlclient.SqlClient;
+import io.vertx.sqlclient.SqlConnection;
+import java.lang.reflect.Method;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A connection, query, prepared statement or cursor in a user's work. Each call that sends passes the gate. */
+final class ClientHandle extends Handle {
+    private static final ClassValue<Class<?>[]> INTERFACES = interfaces(type ->
+            Stream.of(SqlClient.class, Query.class, PreparedStatement.class, Cursor.class)
+                    .anyMatch(role -> role.isAssignableFrom(type)));
+
+    private static final Set<String> ENDINGS = Set.of("begin", "resetConnection", "changeUser");
+
+    private ClientHandle(Object target, Gate gate) {
+        super(target, gate);
+    }
+
+    static SqlConnection of(SqlConnection connection, Gate gate) {
+        return (SqlConnection) new ClientHandle(connection, gate).proxy(INTERFACES);
+    }
+
+    @Override
+    protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
+        String name = method.getName();
+        if (method.getReturnType() != Future.class) {
+            return lent(method.invoke(target, arguments));
+        }
+        if (name.equals("close")) {
+            // The guard closes the connection. Other objects only free their place on the server, even after the work.
+            return target instanceof SqlClient ? Future.succeededFuture() : method.invoke(target, arguments);
+        }
+        if (ENDINGS.contains(name)) {
+            return Future.failedFuture(gate.refuse(name));
+        }
+        Gate.Request request;
+        try {
+            request = gate.admit(null);
+        } catch (FencingGuardException refusal) {
+            return Future.failedFuture(refusal);
+        }
+        try {
+            Future<?> reply = ((Future<?>) method.invoke(target, arguments)).onComplete(done -> request.end());
+            return name.equals("prepare") ? reply.map(this::lent) : reply;
+        } catch (ReflectiveOperationException notSent) {
+            request.end();
+            throw notSent;
+        }
+    }
+
+    private @Nullable Object lent(@Nullable Object value) {
+        if (value instanceof RowStream<?> rows) {
+            return new GatedRowStream<>(rows, gate);
+        }
+        return value == null || value == target ? value : new ClientHandle(value, gate).proxy(INTERFACES);
+    }
+}

@@ -1,0 +1,64 @@
+package io.reactivelock.pgguard;
+
+import io.reactivelock.fencing.internal.SqlPool;
+import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.vertx.core.VertxException;
+import io.vertx.sqlclient.ClosedConnectionException;
+import io.vertx.sqlclient.DatabaseException;
+import io.vertx.sqlclient.Pool;
+import io.vertx.sqlclient.SqlConnection;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** A pool of the Vert.x SQL client as a source of sessions. */
+record ClientPool(Pool pool, boolean isMySql) implements SqlPool<SqlConnection> {
+    /** Message prefixes for a statement on a closed connection. The client has no exception type for this case. */
+    private static final List<String> ENDED = List.of("Connection is not active now", "Pending requests failed");
+
+    ClientPool {
+        Objects.requireNonNull(pool, "pool");
+    }
+
+    @Override
+    public Mono<SqlSession<SqlConnection>> borrow() {
+        // the pool throws if its Vertx is closed
+        return Mono.defer(() -> Futures.toMono(pool.getConnection()))
+                .map(connection -> (isMySql ? new ClientSession(this, connection) : new PgSession(this, connection)).listen());
+    }
+
+    @Override
+    public SqlSession<SqlConnection> ofCaller(SqlConnection connection) {
+        return new ClientSession(this, connection);
+    }
+
+    @Override
+    public @Nullable String state(Throwable error) {
+        if (error instanceof DatabaseException answer) {
+            return Objects.requireNonNullElse(answer.getSqlState(), FenceErrors.LOST);
+        }
+        return isLoss(error) ? FenceErrors.LOST : null;
+    }
+
+    @Override
+    public int number(Throwable error) {
+        if (error instanceof DatabaseException answer) {
+            return answer.getErrorCode();
+        }
+        return isLoss(error) ? MySqlErrors.LOST : MySqlErrors.NONE;
+    }
+
+    /** Tells whether the connection or a reply was lost. */
+    static boolean isLoss(Throwable error) {
+        return error instanceof ClosedConnectionException
+                || error instanceof TimeoutException
+                || error instanceof IOException
+                || (error instanceof VertxException
+                        && ENDED.stream().anyMatch(String.valueOf(error.getMessage())::startsWith));
+    }
+}

@@ -1,0 +1,50 @@
+package io.reactivelock.pgguard;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.FutureInternal;
+import io.vertx.sqlclient.SqlConnection;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+/** The border between the futures of the client and the protocol. */
+final class Futures {
+    private Futures() {}
+
+    static <T> Mono<T> toMono(Future<T> future) {
+        return Mono.create(sink -> {
+            if (future instanceof FutureInternal<T> ofClient && sink.contextView().hasKey(Futures.class)) {
+                sink.contextView().<AtomicReference<ContextInternal>>get(Futures.class).compareAndSet(null, ofClient.context());
+            }
+            future.onComplete(value -> sink.success(value), sink::error);
+        });
+    }
+
+    /** Starts a call, and completes the future on the caller's context. Other threads get the client's event loop. */
+    static <T> Future<T> start(Mono<T> call) {
+        ContextInternal caller = ContextInternal.current();
+        if (caller != null) {
+            return start(call, caller.promise());
+        }
+        AtomicReference<@Nullable ContextInternal> ofClient = new AtomicReference<>();
+        Future<T> result = start(call.contextWrite(Context.of(Futures.class, ofClient)), Promise.promise());
+        ContextInternal loop = ofClient.get();
+        return loop == null ? result : start(toMono(result), loop.promise());
+    }
+
+    private static <T> Future<T> start(Mono<T> call, Promise<T> result) {
+        call.singleOptional().subscribe(value -> result.complete(value.orElse(null)), result::fail);
+        return result.future();
+    }
+
+    /** Adapts a user's work. The protocol calls it with a reply, and replies arrive on the borrower's context. */
+    static <T> Function<SqlConnection, Mono<T>> work(Function<? super SqlConnection, ? extends Future<T>> work) {
+        Objects.requireNonNull(work, "work");
+        return handle -> toMono(Objects.requireNonNull(work.apply(handle), "the work returned no future"));
+    }
+}

@@ -1,0 +1,113 @@
+package io.reactivelock.pgguard;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.Gate;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.sqlclient.RowStream;
+import io.vertx.sqlclient.desc.RowDescriptor;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** A stream of rows in a user's work. It fetches by itself, so it is one request, which the end of the work closes. */
+final class GatedRowStream<T> implements RowStream<T> {
+    private final RowStream<T> rows;
+    private final Gate gate;
+    private volatile @Nullable Handler<Throwable> onError;
+    private volatile @Nullable Handler<Void> onEnd;
+
+    /** Waits for an exception handler, which a reader may set after its handler for rows. */
+    private @Nullable Throwable refusal;
+
+    /** The request of a stream that has a handler, and has neither ended nor been closed. */
+    private final AtomicReference<Gate.@Nullable Request> reading = new AtomicReference<>();
+
+    GatedRowStream(RowStream<T> rows, Gate gate) {
+        this.rows = rows;
+        this.gate = gate;
+        rows.exceptionHandler(error -> ended(onError, error));
+        rows.endHandler(nothing -> ended(onEnd, nothing));
+    }
+
+    /** Holds the monitor, so that no close comes between the admission and the first fetch. */
+    @Override
+    public synchronized RowStream<T> handler(@Nullable Handler<T> handler) {
+        if (handler == null) {
+            close();
+        } else if (reading.get() == null) {
+            try {
+                reading.set(gate.admit(null));
+            } catch (FencingGuardException refused) {
+                refusal = refused;
+                return exceptionHandler(onError);
+            }
+        }
+        rows.handler(handler);
+        gate.whenRevoked(this::stop);
+        return this;
+    }
+
+    private synchronized void stop() {
+        if (reading.get() != null) {
+            close().onComplete(closed -> ended(onError, gate.late()));
+        }
+    }
+
+    private <E> void ended(@Nullable Handler<E> handler, E event) {
+        end(reading.getAndSet(null));
+        if (handler != null) {
+            handler.handle(event);
+        }
+    }
+
+    private static void end(Gate.@Nullable Request request) {
+        if (request != null) {
+            request.end();
+        }
+    }
+
+    @Override
+    public synchronized Future<Void> close() {
+        Gate.Request request = reading.getAndSet(null);
+        return rows.close().onComplete(closed -> end(request));
+    }
+
+    @Override
+    public synchronized RowStream<T> exceptionHandler(@Nullable Handler<Throwable> handler) {
+        onError = handler;
+        Throwable refused = refusal;
+        if (handler != null && refused != null) {
+            refusal = null;
+            handler.handle(refused);
+        }
+        return this;
+    }
+
+    @Override
+    public RowStream<T> endHandler(@Nullable Handler<Void> handler) {
+        onEnd = handler;
+        return this;
+    }
+
+    @Override
+    public RowStream<T> pause() {
+        rows.pause();
+        return this;
+    }
+
+    @Override
+    public RowStream<T> resume() {
+        return fetch(Long.MAX_VALUE);
+    }
+
+    @Override
+    public RowStream<T> fetch(long amount) {
+        rows.fetch(amount);
+        return this;
+    }
+
+    @Override
+    public RowDescriptor rowDescriptor() {
+        return rows.rowDescriptor();
+    }
+}
