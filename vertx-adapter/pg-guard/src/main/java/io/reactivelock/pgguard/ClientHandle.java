@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A connection, query, prepared statement or cursor in a user's work. Each call that sends passes the gate. */
 final class ClientHandle extends Handle {
-    private static final ClassValue<Class<?>[]> INTERFACES = interfaces(type ->
-            Stream.of(SqlClient.class, Query.class, PreparedStatement.class, Cursor.class)
+    private static final ClassValue<Class<?>[]> INTERFACES =
+            interfaces(type -> Stream.of(SqlClient.class, Query.class, PreparedStatement.class, Cursor.class)
                     .anyMatch(role -> role.isAssignableFrom(type)));
 
     private static final Set<String> ENDINGS = Set.of("begin", "resetConnection", "changeUser");

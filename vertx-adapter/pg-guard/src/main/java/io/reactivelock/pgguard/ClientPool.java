@@ -29,7 +29,8 @@ record ClientPool(Pool pool, boolean isMySql) implements SqlPool<SqlConnection> 
     public Mono<SqlSession<SqlConnection>> borrow() {
         // the pool throws if its Vertx is closed
         return Mono.defer(() -> Futures.toMono(pool.getConnection()))
-                .map(connection -> (isMySql ? new ClientSession(this, connection) : new PgSession(this, connection)).listen());
+                .map(connection ->
+                        (isMySql ? new ClientSession(this, connection) : new PgSession(this, connection)).listen());
     }
 
     @Override

@@ -47,11 +47,14 @@ class ClientSession implements SqlSession<SqlConnection> {
             Future<RowSet<Row>> reply = sql.values().isEmpty() && !sql.isOfUser()
                     ? connection.query(sql.text()).execute()
                     : connection.preparedQuery(sql.text()).execute(Tuple.from(new ArrayList<Object>(sql.values())));
-            return Futures.toMono(reply).map(this::read).onErrorMap(this::explained).doOnCancel(() -> {
-                if (!reply.isComplete()) {
-                    sever();
-                }
-            });
+            return Futures.toMono(reply)
+                    .map(this::read)
+                    .onErrorMap(this::explained)
+                    .doOnCancel(() -> {
+                        if (!reply.isComplete()) {
+                            sever();
+                        }
+                    });
         });
     }
 

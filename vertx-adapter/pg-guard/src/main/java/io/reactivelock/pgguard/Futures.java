@@ -18,8 +18,11 @@ final class Futures {
 
     static <T> Mono<T> toMono(Future<T> future) {
         return Mono.create(sink -> {
-            if (future instanceof FutureInternal<T> ofClient && sink.contextView().hasKey(Futures.class)) {
-                sink.contextView().<AtomicReference<ContextInternal>>get(Futures.class).compareAndSet(null, ofClient.context());
+            if (future instanceof FutureInternal<T> ofClient
+                    && sink.contextView().hasKey(Futures.class)) {
+                sink.contextView()
+                        .<AtomicReference<ContextInternal>>get(Futures.class)
+                        .compareAndSet(null, ofClient.context());
             }
             future.onComplete(value -> sink.success(value), sink::error);
         });

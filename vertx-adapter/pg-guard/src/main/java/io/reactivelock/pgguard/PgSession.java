@@ -21,9 +21,11 @@ final class PgSession extends ClientSession {
 
     PgSession(ClientPool pool, SqlConnection connection) {
         super(pool, connection);
-        this.status = ClientInternals.pipeline(connection).map(ReadyForQuery::of).orElse(null);
+        this.status =
+                ClientInternals.pipeline(connection).map(ReadyForQuery::of).orElse(null);
         if (connection instanceof PgConnection pg) {
-            pg.noticeHandler(notice -> add(new Reply.Notice(notice.getCode(), notice.getRoutine(), notice.getMessage())));
+            pg.noticeHandler(
+                    notice -> add(new Reply.Notice(notice.getCode(), notice.getRoutine(), notice.getMessage())));
         }
     }
 

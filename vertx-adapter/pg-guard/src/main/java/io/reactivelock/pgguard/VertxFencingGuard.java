@@ -288,7 +288,8 @@ public final class VertxFencingGuard {
             String operation,
             Function<? super SqlConnection, ? extends Future<T>> work) {
         Objects.requireNonNull(operation, "operation");
-        return Futures.start(guard.<T>write(resource, token, operation, Futures.work(work)).singleOptional());
+        return Futures.start(
+                guard.<T>write(resource, token, operation, Futures.work(work)).singleOptional());
     }
 
     /**

@@ -37,7 +37,9 @@ abstract class VertxHandleContract<D extends GuardDatabase> extends HandleContra
         Tuple values = Tuple.of(resource);
         SqlConnection kept = write(Future::succeededFuture);
         PreparedStatement prepared = write(tx -> tx.prepare(insert));
-        Future<?> mapped = write(tx -> Future.succeededFuture(tx.preparedQuery(insert).mapping(row -> 1))).execute(values);
+        Future<?> mapped = write(
+                        tx -> Future.succeededFuture(tx.preparedQuery(insert).mapping(row -> 1)))
+                .execute(values);
 
         for (Future<?> late : List.of(
                 mapped,
@@ -54,7 +56,8 @@ abstract class VertxHandleContract<D extends GuardDatabase> extends HandleContra
 
     @Test
     void aStreamReadsAllItsRowsInTheWork() {
-        long rows = write(tx -> tx.prepare(THREE_ROWS).compose(prepared -> prepared.createStream(100).collect(Collectors.counting())));
+        long rows = write(tx -> tx.prepare(THREE_ROWS)
+                .compose(prepared -> prepared.createStream(100).collect(Collectors.counting())));
 
         assertThat(rows).isEqualTo(3);
     }
@@ -63,8 +66,14 @@ abstract class VertxHandleContract<D extends GuardDatabase> extends HandleContra
     void theEndOfTheWorkClosesAPausedStream() { // E22
         Promise<Void> stream = Promise.promise();
 
-        write(tx -> tx.preparedQuery(insert).execute(Tuple.of(resource)).compose(done -> tx.prepare(THREE_ROWS)).map(prepared ->
-                prepared.createStream(1).pause().endHandler(stream::complete).exceptionHandler(stream::fail).handler(row -> {})));
+        write(tx -> tx.preparedQuery(insert)
+                .execute(Tuple.of(resource))
+                .compose(done -> tx.prepare(THREE_ROWS))
+                .map(prepared -> prepared.createStream(1)
+                        .pause()
+                        .endHandler(stream::complete)
+                        .exceptionHandler(stream::fail)
+                        .handler(row -> {})));
 
         assertRefused(stream.future());
         assertThat(written()).isOne();

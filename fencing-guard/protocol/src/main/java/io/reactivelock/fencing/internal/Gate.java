@@ -66,7 +66,9 @@ public final class Gate {
 
     /** Refuses a method that begins or ends a transaction. The call then fails, even if the work drops this error. */
     public FencingGuardException refuse(String method) {
-        return isRevoked ? late() : misused(method + "() would have ended the transaction, which only the guard may do");
+        return isRevoked
+                ? late()
+                : misused(method + "() would have ended the transaction, which only the guard may do");
     }
 
     /** Returns the error for a request after the end of the work. Logs it, because detached code drops errors. */

@@ -46,7 +46,9 @@ public abstract class Handle implements InvocationHandler {
     /** Returns the proxy, or the target itself if it has none of the interfaces. */
     protected final Object proxy(ClassValue<Class<?>[]> interfaces) {
         Class<?>[] types = interfaces.get(target.getClass());
-        return types.length == 0 ? target : Proxy.newProxyInstance(target.getClass().getClassLoader(), types, this);
+        return types.length == 0
+                ? target
+                : Proxy.newProxyInstance(target.getClass().getClassLoader(), types, this);
     }
 
     @Override

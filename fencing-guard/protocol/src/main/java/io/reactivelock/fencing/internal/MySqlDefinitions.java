@@ -29,9 +29,11 @@ final class MySqlDefinitions {
 
     Mono<Void> createSchema() {
         String what = "createSchema";
-        return transactions.committed(what, link -> objects(link, what)
-                .flatMap(existing -> run(link, schema.create(existing)))
-                .then(verify(link, what)));
+        return transactions.committed(
+                what,
+                link -> objects(link, what)
+                        .flatMap(existing -> run(link, schema.create(existing)))
+                        .then(verify(link, what)));
     }
 
     Mono<Void> verifySchema() {
@@ -43,35 +45,42 @@ final class MySqlDefinitions {
         String probe = MySqlTriggers.probe(table, expression);
         String what = "enforce on table " + excerpt(name);
         FenceCall existing = MySqlTriggers.existing(what, table);
-        return alter(what, link -> verify(link, what)
-                .then(link.send(probe))
-                .then(link.row(Sql.of(MySqlTriggers.DATABASE)))
-                .zipWhen(
-                        database -> texts(link, table.columns(what)),
-                        (database, columns) -> new MySqlTriggers(what, table, expression, database.text(), columns))
-                .flatMap(triggers -> texts(link, existing)
-                        .flatMap(before -> run(link, triggers.install(before)))
-                        .then(texts(link, existing))
-                        .doOnNext(after -> triggers.verify(what, after)))
-                .onErrorMap(e -> errors.ofTriggers(what, e))
-                .then());
+        return alter(
+                what,
+                link -> verify(link, what)
+                        .then(link.send(probe))
+                        .then(link.row(Sql.of(MySqlTriggers.DATABASE)))
+                        .zipWhen(
+                                database -> texts(link, table.columns(what)),
+                                (database, columns) ->
+                                        new MySqlTriggers(what, table, expression, database.text(), columns))
+                        .flatMap(triggers -> texts(link, existing)
+                                .flatMap(before -> run(link, triggers.install(before)))
+                                .then(texts(link, existing))
+                                .doOnNext(after -> triggers.verify(what, after)))
+                        .onErrorMap(e -> errors.ofTriggers(what, e))
+                        .then());
     }
 
     Mono<Void> lift(String name) {
         MySqlTable table = MySqlTable.parse(name);
         String what = "lift on table " + excerpt(name);
-        return alter(what, link -> link.send(MySqlTriggers.probeRight(table))
-                .onErrorComplete(errors::isUnknownColumn)
-                .then(texts(link, MySqlTriggers.existing(what, table)))
-                .flatMap(existing -> run(link, MySqlTriggers.drop(table, existing)))
-                .onErrorMap(e -> errors.ofTriggers(what, e)));
+        return alter(
+                what,
+                link -> link.send(MySqlTriggers.probeRight(table))
+                        .onErrorComplete(errors::isUnknownColumn)
+                        .then(texts(link, MySqlTriggers.existing(what, table)))
+                        .flatMap(existing -> run(link, MySqlTriggers.drop(table, existing)))
+                        .onErrorMap(e -> errors.ofTriggers(what, e)));
     }
 
     Mono<Void> fenceRows(RowFence rows) {
         MySqlTable table = MySqlTable.parse(rows.table());
         String what = "fenceRows on table " + excerpt(rows.table());
-        return alter(what, link -> texts(link, table.columns(what))
-                .flatMap(columns -> run(link, MySqlRowFence.addColumns(what, table, columns))));
+        return alter(
+                what,
+                link -> texts(link, table.columns(what))
+                        .flatMap(columns -> run(link, MySqlRowFence.addColumns(what, table, columns))));
     }
 
     /** Runs DDL on a user's table. It waits for the table up to the lock timeout. */
@@ -84,7 +93,9 @@ final class MySqlDefinitions {
     }
 
     private Mono<Void> verify(Link<?> link, String what) {
-        return objects(link, what).doOnNext(existing -> schema.verify(what, existing)).then();
+        return objects(link, what)
+                .doOnNext(existing -> schema.verify(what, existing))
+                .then();
     }
 
     private Mono<List<String>> objects(Link<?> link, String what) {

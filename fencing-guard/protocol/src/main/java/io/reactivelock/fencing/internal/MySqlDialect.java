@@ -40,10 +40,12 @@ final class MySqlDialect implements Dialect {
     /** A balancer can lead the second connection to another node, where the id belongs to a stranger. */
     private static Mono<Void> interrupt(Link<?> link, MySqlBegin target) {
         link.markUnusable(); // the server replies before the kill has its effect
-        return link.beside().lend(second -> second.row(Sql.of(MySqlTransaction.ADDRESS))
-                .filter(address -> MySqlBegin.parse(address.text()).server().equals(target.server()))
-                .flatMap(sameServer -> second.send(target.interrupt()))
-                .then());
+        return link.beside()
+                .lend(second -> second.row(Sql.of(MySqlTransaction.ADDRESS))
+                        .filter(address ->
+                                MySqlBegin.parse(address.text()).server().equals(target.server()))
+                        .flatMap(sameServer -> second.send(target.interrupt()))
+                        .then());
     }
 
     /** An error that is not the server's says nothing about the commit. */

@@ -69,20 +69,31 @@ final class MySqlFences implements Fences {
     @Override
     public Call<Void> advance(String resource, FencingToken token) {
         FenceCall call = fence.advance(resource, token);
-        return new Call<>(call.what(), transactions.procedures(call.what(), link -> advance(link, resource, token, call)));
+        return new Call<>(
+                call.what(), transactions.procedures(call.what(), link -> advance(link, resource, token, call)));
     }
 
     /** A cancel takes effect after the running statement. */
     @Override
     public Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress) {
         SortedMap<String, FencingToken> sorted = inOrder(tokens);
-        String what = fence.advance(sorted.firstKey(), sorted.values().iterator().next()).what();
-        return new Call<>(what, Mono.fromSupplier(progress).flatMap(advanced -> transactions.procedures(what, link ->
-                Flux.fromIterable(sorted.entrySet())
-                        .takeWhile(one -> !link.isCancelled())
-                        .concatMap(one -> advance(link, one.getKey(), one.getValue(), fence.advance(one.getKey(), one.getValue()))
-                                .doOnSuccess(done -> advanced.accept(one.getKey(), one.getValue())))
-                        .then())));
+        String what = fence.advance(
+                        sorted.firstKey(), sorted.values().iterator().next())
+                .what();
+        return new Call<>(
+                what,
+                Mono.fromSupplier(progress)
+                        .flatMap(advanced -> transactions.procedures(
+                                what,
+                                link -> Flux.fromIterable(sorted.entrySet())
+                                        .takeWhile(one -> !link.isCancelled())
+                                        .concatMap(one -> advance(
+                                                        link,
+                                                        one.getKey(),
+                                                        one.getValue(),
+                                                        fence.advance(one.getKey(), one.getValue()))
+                                                .doOnSuccess(done -> advanced.accept(one.getKey(), one.getValue())))
+                                        .then())));
     }
 
     private Mono<Void> advance(Link<?> link, String resource, FencingToken token, FenceCall call) {
@@ -99,22 +110,28 @@ final class MySqlFences implements Fences {
     @Override
     public Call<Boolean> fenceOff(String resource, long upTo) {
         FenceCall call = fence.fenceOff(resource, upTo);
-        return new Call<>(call.what(), transactions.procedures(call.what(), link -> link.row(call)
-                .map(reply -> reply.text().equals(MySqlFence.COMMITTED))
-                .onErrorMap(e -> errors.ofFence(call.what(), e))));
+        return new Call<>(
+                call.what(),
+                transactions.procedures(
+                        call.what(),
+                        link -> link.row(call)
+                                .map(reply -> reply.text().equals(MySqlFence.COMMITTED))
+                                .onErrorMap(e -> errors.ofFence(call.what(), e))));
     }
 
     /** Fails on a replica as a write does, so that the connection is replaced. (E18) */
     @Override
     public Mono<String> highestToken(String resource) {
         FenceCall call = MySqlFence.highestToken(resource);
-        return transactions.ask(call.what(), link -> link.row(call).map(reply -> {
-            if (reply.text().equals(MySqlFence.READ_ONLY)) {
-                link.markUnusable();
-                throw MySqlErrors.notServing(call.what(), "its fence may be outdated", null);
-            }
-            return reply.text();
-        }));
+        return transactions.ask(
+                call.what(),
+                link -> link.row(call).map(reply -> {
+                    if (reply.text().equals(MySqlFence.READ_ONLY)) {
+                        link.markUnusable();
+                        throw MySqlErrors.notServing(call.what(), "its fence may be outdated", null);
+                    }
+                    return reply.text();
+                }));
     }
 
     @Override

@@ -22,7 +22,8 @@ record MySqlOperationIds(Transactions<?> transactions, MySqlErrors errors) imple
                     begin.what(),
                     link -> MySqlWaits.pipelined(link, maxWait, link.send(begin))
                             .thenReturn(new Start(true, null))
-                            .onErrorResume(errors::isDuplicateKey, e -> done(link, MySqlOperations.result(consumer, id)))
+                            .onErrorResume(
+                                    errors::isDuplicateKey, e -> done(link, MySqlOperations.result(consumer, id)))
                             .onErrorMap(e -> errors.own(begin.what(), Stage.OPEN, errors.ofOperation(begin.what(), e))),
                     (link, result, maxResult) -> store(
                             link,
@@ -55,8 +56,9 @@ record MySqlOperationIds(Transactions<?> transactions, MySqlErrors errors) imple
     public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
         FenceCall call =
                 consumer == null ? MySqlOperations.forget(age, most) : MySqlOperations.forget(consumer, age, most);
-        return transactions.run(transactions.dialect().unfenced(call.what()), transaction ->
-                MySqlUpdates.count(transaction.link(), Sql.of(call))
+        return transactions.run(
+                transactions.dialect().unfenced(call.what()),
+                transaction -> MySqlUpdates.count(transaction.link(), Sql.of(call))
                         .onErrorMap(e -> errors.own(call.what(), Stage.OPEN, e)));
     }
 

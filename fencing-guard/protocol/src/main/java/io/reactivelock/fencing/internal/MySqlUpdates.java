@@ -51,8 +51,9 @@ final class MySqlUpdates {
         FenceCall call = write.isPlain() ? MySqlFence.update(resource, token, write) : null;
         String what = call == null ? MySqlFence.what("update of", resource, token) : call.what();
         return new Update(what, call == null ? Update.UNCOUNTED : write.parameters(), false, values -> {
-            Mono<Long> inTransaction = Mono.defer(() -> transactions.run(guarded.get(), transaction ->
-                    count(transaction.link(), new Sql(write.sql(), values.list(), true))
+            Mono<Long> inTransaction = Mono.defer(() -> transactions.run(
+                    guarded.get(),
+                    transaction -> count(transaction.link(), new Sql(write.sql(), values.list(), true))
                             .onErrorMap(e -> errors.ofUser(what, Stage.OPEN, e))));
             if (call == null || !values.isRepeatable()) {
                 return inTransaction;
@@ -67,17 +68,26 @@ final class MySqlUpdates {
     Update update(MySqlRowFence rows, String sql) {
         MySqlWrite write = parse(sql);
         FenceCall call = rows.update(write);
-        return new Update(call.what(), write.parameters(), false, values -> transactions.ofUser(call.what(), link ->
-                count(link, Sql.of(call, values.list()))
-                        .flatMap(written -> written > 0 ? Mono.just(written) : verify(link, rows, false).thenReturn(0L))));
+        return new Update(
+                call.what(),
+                write.parameters(),
+                false,
+                values -> transactions.ofUser(
+                        call.what(),
+                        link -> count(link, Sql.of(call, values.list()))
+                                .flatMap(written -> written > 0
+                                        ? Mono.just(written)
+                                        : verify(link, rows, false).thenReturn(0L))));
     }
 
     Mono<Void> advance(MySqlRowFence rows) {
-        return transactions.run(transactions.dialect().unfenced(rows.what()), transaction -> transaction
-                .link()
-                .send(rows.advance())
-                .onErrorMap(e -> errors.own(rows.what(), Stage.OPEN, e))
-                .then(verify(transaction.link(), rows, true)));
+        return transactions.run(
+                transactions.dialect().unfenced(rows.what()),
+                transaction -> transaction
+                        .link()
+                        .send(rows.advance())
+                        .onErrorMap(e -> errors.own(rows.what(), Stage.OPEN, e))
+                        .then(verify(transaction.link(), rows, true)));
     }
 
     private Mono<Void> verify(Link<?> link, MySqlRowFence rows, boolean needsRows) {

@@ -27,8 +27,7 @@ public record NestedWriteCheck(Object database, String resource) {
     }
 
     /** Rejects the call if its Context has the mark of any of the resources. */
-    public static <T> Mono<T> refuseInside(
-            Object database, Collection<String> resources, String what, Mono<T> call) {
+    public static <T> Mono<T> refuseInside(Object database, Collection<String> resources, String what, Mono<T> call) {
         return Mono.deferContextual(context ->
                 resources.stream().anyMatch(resource -> context.hasKey(new NestedWriteCheck(database, resource)))
                         ? Mono.error(nested(what))

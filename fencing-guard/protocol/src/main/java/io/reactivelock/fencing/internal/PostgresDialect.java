@@ -55,8 +55,11 @@ final class PostgresDialect implements Dialect {
 
     /** Returns a form whose commit is a text that fails if the transaction was aborted or replaced. */
     Transaction.Form form(String what, Function<Transaction<?>, Mono<Boolean>> open, String commit) {
-        return new Transaction.Form(what, open, transaction -> confirmed(what, transaction.link().send(commit))
-                .onErrorMap(e -> errors.ofUser(what, Stage.COMMIT, e)));
+        return new Transaction.Form(
+                what,
+                open,
+                transaction -> confirmed(what, transaction.link().send(commit))
+                        .onErrorMap(e -> errors.ofUser(what, Stage.COMMIT, e)));
     }
 
     FenceErrors errors() {

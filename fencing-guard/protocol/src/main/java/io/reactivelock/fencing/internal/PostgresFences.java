@@ -62,7 +62,8 @@ final class PostgresFences implements Fences {
         FenceCall call = fence.advance(resource, token);
         return new Call<>(
                 call.what(),
-                transactions.committed(call.what(), link -> ofFence(call, commit(link, call)).then()));
+                transactions.committed(
+                        call.what(), link -> ofFence(call, commit(link, call)).then()));
     }
 
     /** A cancel takes effect after the running statement. */
@@ -70,8 +71,14 @@ final class PostgresFences implements Fences {
     public Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress) {
         BulkAdvance all = fence.advance(tokens);
         String what = all.call().what();
-        return new Call<>(what, Mono.fromSupplier(progress).flatMap(advanced -> transactions.committed(
-                what, link -> Mono.just(all).expand(next -> advance(link, next, advanced)).then())));
+        return new Call<>(
+                what,
+                Mono.fromSupplier(progress)
+                        .flatMap(advanced -> transactions.committed(
+                                what,
+                                link -> Mono.just(all)
+                                        .expand(next -> advance(link, next, advanced))
+                                        .then())));
     }
 
     private Mono<BulkAdvance> advance(Link<?> link, BulkAdvance next, BiConsumer<String, FencingToken> advanced) {
@@ -95,10 +102,14 @@ final class PostgresFences implements Fences {
     public Call<Boolean> fenceOff(String resource, long upTo) {
         FenceCall call = OperatorCalls.fenceOff(resource, upTo, transactions.options());
         Mono<String> blocker = ask(OperatorCalls.blocker(resource)).onErrorReturn("");
-        return new Call<>(call.what(), committed(call)
-                .map(reply -> reply.count() > 0)
-                .onErrorResume(errors::isLockTimeout, timeout ->
-                        blocker.flatMap(session -> Mono.error(OperatorCalls.blocked(call, session, timeout)))));
+        return new Call<>(
+                call.what(),
+                committed(call)
+                        .map(reply -> reply.count() > 0)
+                        .onErrorResume(
+                                errors::isLockTimeout,
+                                timeout -> blocker.flatMap(
+                                        session -> Mono.error(OperatorCalls.blocked(call, session, timeout)))));
     }
 
     @Override
@@ -164,16 +175,21 @@ final class PostgresFences implements Fences {
 
     /** With a count of 0, the server may not have evaluated the fence, so a second statement confirms the token. */
     private Update update(FenceCall call, Supplier<FenceCall> confirm) {
-        return new Update(call.what(), call.first(), true, values -> transactions.ofUser(call.what(), link ->
-                PostgresDialect.confirmed(call.what(), link.send(Sql.of(call, values.list())))
-                        .flatMap(reply -> {
-                            if (!reply.rows().isEmpty()) {
-                                return Mono.just(reply.number());
-                            }
-                            return reply.count() > 0
-                                    ? Mono.just(reply.count())
-                                    : commit(link, confirm.get()).thenReturn(0L);
-                        })));
+        return new Update(
+                call.what(),
+                call.first(),
+                true,
+                values -> transactions.ofUser(
+                        call.what(),
+                        link -> PostgresDialect.confirmed(call.what(), link.send(Sql.of(call, values.list())))
+                                .flatMap(reply -> {
+                                    if (!reply.rows().isEmpty()) {
+                                        return Mono.just(reply.number());
+                                    }
+                                    return reply.count() > 0
+                                            ? Mono.just(reply.count())
+                                            : commit(link, confirm.get()).thenReturn(0L);
+                                })));
     }
 
     private Mono<String> ask(FenceCall call) {

@@ -33,9 +33,11 @@ record PostgresOperations(Transactions<?> transactions, FenceErrors errors) impl
 
     @Override
     public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
-        FenceCall call = consumer == null ? PostgresFence.forget(age, most) : OperationCalls.forget(consumer, age, most);
+        FenceCall call =
+                consumer == null ? PostgresFence.forget(age, most) : OperationCalls.forget(consumer, age, most);
         return transactions.committed(
-                call.what(), link -> PostgresDialect.confirmed(call.what(), link.row(call)).map(Reply::number));
+                call.what(),
+                link -> PostgresDialect.confirmed(call.what(), link.row(call)).map(Reply::number));
     }
 
     @Override

@@ -64,7 +64,8 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
         Fences.Call<Void> call = fences.advance(tokens, this::progress);
-        return observed(NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
+        return observed(
+                NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
     }
 
     public Mono<Void> advance(RowFence rows, String key, FencingToken token) {

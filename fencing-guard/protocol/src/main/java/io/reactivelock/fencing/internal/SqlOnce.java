@@ -106,7 +106,8 @@ public final class SqlOnce<C> {
     /** Runs the work in the same kind of transaction, without an id. */
     public <T> Mono<T> runWithoutId(Function<? super C, ? extends Publisher<? extends T>> work) {
         return transactions.run(
-                transactions.dialect().unfenced("work without an operation id"), transaction -> lend(transaction, work));
+                transactions.dialect().unfenced("work without an operation id"),
+                transaction -> lend(transaction, work));
     }
 
     public Mono<Long> forget(Duration age) {
@@ -139,9 +140,9 @@ public final class SqlOnce<C> {
         return Mono.defer(() -> {
             AtomicBoolean begun = new AtomicBoolean();
             return transactions
-                    .run(transactions.dialect().unfenced(id.what()), transaction -> id.begin()
-                            .apply(transaction.link())
-                            .flatMap(start -> {
+                    .run(
+                            transactions.dialect().unfenced(id.what()),
+                            transaction -> id.begin().apply(transaction.link()).flatMap(start -> {
                                 begun.set(true);
                                 return work.apply(transaction, start);
                             }))

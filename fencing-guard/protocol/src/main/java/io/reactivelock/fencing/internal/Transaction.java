@@ -35,8 +35,7 @@ public final class Transaction<C> {
      * @param what the description of the operation, for error messages
      * @param open begins the transaction, and emits whether the work must run
      */
-    record Form(
-            String what, Function<Transaction<?>, Mono<Boolean>> open, Function<Transaction<?>, Mono<?>> commit) {}
+    record Form(String what, Function<Transaction<?>, Mono<Boolean>> open, Function<Transaction<?>, Mono<?>> commit) {}
 
     Transaction(Form form, Link<C> link, Dialect dialect, Context context) {
         this.form = form;
@@ -126,7 +125,8 @@ public final class Transaction<C> {
             interrupts.start();
         }
         return link.limit(gate.quiet())
-                .onErrorResume(timeout -> interrupts.giveUp().then(fail(failure == null ? outlasted(timeout) : failure)))
+                .onErrorResume(
+                        timeout -> interrupts.giveUp().then(fail(failure == null ? outlasted(timeout) : failure)))
                 .then(outcome);
     }
 

@@ -121,7 +121,10 @@ public final class Transactions<C> {
 
     /** Looks at the state afterwards too, because a driver can learn of a foreign transaction from the reply. */
     private <T> Mono<T> inAutoCommit(
-            String what, boolean checksItself, Function<Link<?>, Mono<T>> statements, UnaryOperator<Throwable> explain) {
+            String what,
+            boolean checksItself,
+            Function<Link<?>, Mono<T>> statements,
+            UnaryOperator<Throwable> explain) {
         return borrow(what, link -> {
             Mono<T> sent = Mono.defer(() -> statements.apply(link));
             boolean isToProbe = !checksItself && link.session().state() == SqlSession.State.UNKNOWN;

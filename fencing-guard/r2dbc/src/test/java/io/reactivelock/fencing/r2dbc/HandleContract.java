@@ -3,8 +3,6 @@ package io.reactivelock.fencing.r2dbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.r2dbc.GuardDatabase;
-import io.reactivelock.fencing.r2dbc.GuardPair;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
@@ -32,8 +30,10 @@ public abstract class HandleContract<D extends GuardDatabase> extends GuardContr
     void aStatementAfterSuccessfulWorkIsRefusedInTheNextHoldersTransaction(Call call) { // E22
         GuardSession kept = Objects.requireNonNull(await(run(call, Mono::just)));
 
-        await(single.write(resource, second, next -> blocking(() ->
-                assertFails(insert(kept), Kind.PERMANENT, resource, "the work has ended"))));
+        await(single.write(
+                resource,
+                second,
+                next -> blocking(() -> assertFails(insert(kept), Kind.PERMANENT, resource, "the work has ended"))));
 
         assertThat(written()).isZero();
     }
@@ -58,10 +58,13 @@ public abstract class HandleContract<D extends GuardDatabase> extends GuardContr
     void aStatementThatOutlastsTheReplyTimeoutFailsTheCallAndIsStopped() { // E22, T4
         GuardSubject hasty = single.with(SHORT_WAIT.replyTimeout(Duration.ofSeconds(3)));
 
-        Mono<String> write = hasty.write(resource, first, it -> insert(it).then(Mono.fromSupplier(() -> {
-            start(it.run(database.sleep(600)));
-            return "done";
-        })));
+        Mono<String> write = hasty.write(
+                resource,
+                first,
+                it -> insert(it).then(Mono.fromSupplier(() -> {
+                    start(it.run(database.sleep(600)));
+                    return "done";
+                })));
 
         assertFails(write, Kind.TRANSIENT);
         await(guard.with(PATIENT).advance(resource, second));

@@ -11,8 +11,6 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.r2dbc.GuardDatabase;
-import io.reactivelock.fencing.r2dbc.GuardPair;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -35,7 +33,9 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
     void aStatementIsAdmittedWhenItIsSubscribedAndNotWhenItIsBuilt() { // E22
         List<Publisher<? extends Result>> built = write(tx -> Mono.just(List.of(
                 tx.createStatement(insert).bind(0, resource).execute(),
-                tx.createBatch().add("INSERT INTO log (resource) VALUES ('" + resource + "')").execute())));
+                tx.createBatch()
+                        .add("INSERT INTO log (resource) VALUES ('" + resource + "')")
+                        .execute())));
 
         built.forEach(late -> assertFails(rows(late), Kind.PERMANENT, "the work has ended"));
         assertThat(written()).isZero();
@@ -52,8 +52,11 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
 
     @Test
     void workThatDropsTheRefusalOfARollbackDoesNotCommit() { // E22
-        Mono<Void> result = r2dbc.write(resource, first, tx -> rows(tx.createStatement(insert).bind(0, resource).execute())
-                .then(Mono.from(tx.rollbackTransaction()).onErrorComplete()));
+        Mono<Void> result = r2dbc.write(
+                resource,
+                first,
+                tx -> rows(tx.createStatement(insert).bind(0, resource).execute())
+                        .then(Mono.from(tx.rollbackTransaction()).onErrorComplete()));
 
         assertFails(result, Kind.PERMANENT, "rollbackTransaction()");
         assertThat(written()).isZero();
@@ -65,7 +68,10 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
         String large = "SELECT a.n FROM %1$s a, %1$s b, %1$s c, %1$s d, %1$s e".formatted(digits);
 
         long inserted = write(tx -> {
-            Flux.from(tx.createStatement(large).execute()).flatMap(result -> result.map(row -> 1)).subscribe().dispose();
+            Flux.from(tx.createStatement(large).execute())
+                    .flatMap(result -> result.map(row -> 1))
+                    .subscribe()
+                    .dispose();
             return rows(tx.createStatement(insert).bind(0, resource).execute());
         });
 
@@ -75,9 +81,15 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
 
     @Test
     void aNativeImageKnowsEachProxy() throws IOException {
-        List<Object> handles = write(tx -> Flux.from(tx.createStatement("SELECT 1").execute())
-                .flatMap(result -> Flux.from(result.map(row -> 1)).then(Mono.just(List.of(
-                        tx, ((Wrapped<?>) tx).unwrap(), tx.createBatch(), tx.createStatement("SELECT 1"), result)))));
+        List<Object> handles =
+                write(tx -> Flux.from(tx.createStatement("SELECT 1").execute())
+                        .flatMap(result -> Flux.from(result.map(row -> 1))
+                                .then(Mono.just(List.of(
+                                        tx,
+                                        ((Wrapped<?>) tx).unwrap(),
+                                        tx.createBatch(),
+                                        tx.createStatement("SELECT 1"),
+                                        result)))));
 
         ProxyHints.assertNamed("fencing-guard", handles);
     }
@@ -101,7 +113,10 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
             PostgresqlConnection kept = write(tx -> {
                 PostgresqlConnection driver = (PostgresqlConnection) ((Wrapped<?>) tx).unwrap();
                 PostgresqlStatement statement = (PostgresqlStatement) tx.createStatement(insert);
-                return statement.bind(0, resource).execute().flatMap(PostgresqlResult::getRowsUpdated)
+                return statement
+                        .bind(0, resource)
+                        .execute()
+                        .flatMap(PostgresqlResult::getRowsUpdated)
                         .then(copy(driver))
                         .thenReturn(driver);
             });
@@ -120,7 +135,8 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
         void aNoticeWithTheStateOfAnErrorFailsNoWrite() { // E9
             String truncated = "INSERT INTO log AS " + "x".repeat(70) + " (resource) VALUES ($1)";
 
-            assertThat(await(guard.update(resource, first, truncated, resource))).isOne();
+            assertThat(await(guard.update(resource, first, truncated, resource)))
+                    .isOne();
         }
     }
 }

@@ -26,6 +26,8 @@ final class ConnectionLender extends Lender<BorrowedConnection> {
      * connection, and the call fails with a {@code TimeoutException}.
      */
     <T> Mono<T> lendWithDeadline(Function<BorrowedConnection, Mono<T>> work) {
-        return lend(work, silent -> PooledConnections.abort(silent.connection(), replies).subscribe());
+        return lend(
+                work,
+                silent -> PooledConnections.abort(silent.connection(), replies).subscribe());
     }
 }

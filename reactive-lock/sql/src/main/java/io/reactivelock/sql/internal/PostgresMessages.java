@@ -19,7 +19,8 @@ public final class PostgresMessages {
 
     /** The severity decides, because a notice can have any SQLSTATE. Only a proxy or a wrapper leaves it out. */
     public static boolean isError(Result.Message message) {
-        String severity = details(message).map(ErrorDetails::getSeverityNonLocalized).orElse(null);
+        String severity =
+                details(message).map(ErrorDetails::getSeverityNonLocalized).orElse(null);
         return severity == null
                 ? !HARMLESS.matcher(String.valueOf(message.sqlState())).matches()
                 : ERRORS.contains(severity);

@@ -95,8 +95,7 @@ public final class MySqlTriggers {
     public List<String> install(List<String> existing) {
         Stream<String> creations = wanted.entrySet().stream()
                 .filter(trigger -> !existing.contains(trigger.getKey()))
-                .map(trigger ->
-                        "CREATE TRIGGER " + table.beside(trigger.getKey()) + trigger.getValue());
+                .map(trigger -> "CREATE TRIGGER " + table.beside(trigger.getKey()) + trigger.getValue());
         List<String> outdated =
                 existing.stream().filter(name -> !wanted.containsKey(name)).toList();
         return Stream.concat(creations, drop(table, outdated).stream()).toList();

@@ -25,8 +25,8 @@ final class R2dbcHandle extends Handle {
     private static final Set<String> ENDINGS =
             Set.of("beginTransaction", "commitTransaction", "rollbackTransaction", "setAutoCommit");
 
-    private static final ClassValue<Class<?>[]> INTERFACES = interfaces(type ->
-            type.getName().equals("io.r2dbc.postgresql.api.CopyInBuilder")
+    private static final ClassValue<Class<?>[]> INTERFACES =
+            interfaces(type -> type.getName().equals("io.r2dbc.postgresql.api.CopyInBuilder")
                     || Stream.of(Connection.class, Statement.class, Batch.class, Result.class, Wrapped.class)
                             .anyMatch(role -> role.isAssignableFrom(type)));
 
@@ -76,7 +76,10 @@ final class R2dbcHandle extends Handle {
         }
         Object lent = lent(value, execution);
         // unwrap(type) can ask for a class, which no proxy extends
-        return name.equals("unwrap") && arguments != null && arguments[0] instanceof Class<?> type && !type.isInstance(lent)
+        return name.equals("unwrap")
+                        && arguments != null
+                        && arguments[0] instanceof Class<?> type
+                        && !type.isInstance(lent)
                 ? value
                 : lent;
     }

@@ -32,7 +32,8 @@ public final class R2dbcPool implements SqlPool<Connection> {
     private R2dbcPool(ConnectionFactory factory, FencingGuardOptions options) {
         this.factory = Objects.requireNonNull(factory, "pool");
         this.isMySql = isMySql(factory);
-        this.timeouts = new ReplyTimeouts(Objects.requireNonNull(options, "options").replyTimeout());
+        this.timeouts =
+                new ReplyTimeouts(Objects.requireNonNull(options, "options").replyTimeout());
     }
 
     public static Transactions<Connection> transactions(ConnectionFactory factory, FencingGuardOptions options) {

@@ -37,8 +37,8 @@ record R2dbcSession(R2dbcPool pool, Connection connection, boolean isBorrowed) i
     }
 
     private Statement statement(Sql sql) {
-        Statement statement = connection.createStatement(
-                pool.isMySql() && !sql.isOfUser() ? AS_TEXT + sql.text() : sql.text());
+        Statement statement =
+                connection.createStatement(pool.isMySql() && !sql.isOfUser() ? AS_TEXT + sql.text() : sql.text());
         int index = 0;
         for (Object value : sql.values()) {
             if (value instanceof RecordedBinds.Bind ofUser) {

@@ -54,7 +54,10 @@ final class ReplyReader {
         for (int i = 0; i < columns; i++) {
             Object value = row.get(i);
             Object wrapped = value instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : value;
-            values.add(wrapped instanceof ByteBuffer bytes ? StandardCharsets.UTF_8.decode(bytes).toString() : value);
+            values.add(
+                    wrapped instanceof ByteBuffer bytes
+                            ? StandardCharsets.UTF_8.decode(bytes).toString()
+                            : value);
         }
         return rows.add(values);
     }

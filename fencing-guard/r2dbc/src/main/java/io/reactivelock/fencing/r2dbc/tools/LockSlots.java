@@ -73,11 +73,13 @@ final class LockSlots implements Tools.Names {
 
     /** Fills the table only if rows are missing, because the insert would wait for every holder. */
     static Mono<Void> createSchema(Transactions<Connection> transactions) {
-        return transactions.committed("createSchema", link -> link.send(CREATE)
-                .then(link.row(Sql.of("SELECT COUNT(*) FROM fencing_guard_slot")))
-                .filter(count -> count.number() <= SLOTS && !link.isCancelled())
-                .flatMap(count -> link.send(FILL))
-                .then());
+        return transactions.committed(
+                "createSchema",
+                link -> link.send(CREATE)
+                        .then(link.row(Sql.of("SELECT COUNT(*) FROM fencing_guard_slot")))
+                        .filter(count -> count.number() <= SLOTS && !link.isCancelled())
+                        .flatMap(count -> link.send(FILL))
+                        .then());
     }
 
     @Override
@@ -96,8 +98,10 @@ final class LockSlots implements Tools.Names {
             throw new IllegalArgumentException("tryLock takes one name on MySQL and MariaDB, which cannot release a row"
                     + " before the transaction ends; use tryWithLock for the " + what);
         }
-        return connection -> transactions.inCallers(connection, what, link ->
-                (mode.waits() ? await(link, mode) : attempt(link, mode))
+        return connection -> transactions.inCallers(
+                connection,
+                what,
+                link -> (mode.waits() ? await(link, mode) : attempt(link, mode))
                         .onErrorMap(e -> MySqlFailure.number(e) == NO_SUCH_TABLE, this::incomplete));
     }
 
@@ -116,9 +120,7 @@ final class LockSlots implements Tools.Names {
                 return link.send(FILLED)
                         .flatMap(last -> last.rows().isEmpty() ? Mono.error(incomplete(null)) : Mono.just(false));
             }
-            return mode.isOwn()
-                    ? turn(link)
-                    : requireCurrent(link, turns).then(turn(link));
+            return mode.isOwn() ? turn(link) : requireCurrent(link, turns).then(turn(link));
         });
     }
 

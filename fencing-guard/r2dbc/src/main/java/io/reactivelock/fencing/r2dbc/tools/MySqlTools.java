@@ -23,7 +23,9 @@ record MySqlTools(Transactions<Connection> transactions) implements Tools {
     @Override
     public <T> Mono<T> lockRows(Connection connection, String what, Mono<T> select) {
         return Mono.defer(() -> MySqlWaits.inTurn(
-                        transactions.join(connection, what), transactions.options().lockTimeout(), select))
+                        transactions.join(connection, what),
+                        transactions.options().lockTimeout(),
+                        select))
                 .onErrorMap(e -> isOfRowFunction(e) ? e : transactions.explain(what, e));
     }
 

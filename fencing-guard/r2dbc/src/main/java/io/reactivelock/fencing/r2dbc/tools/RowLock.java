@@ -82,11 +82,13 @@ public final class RowLock {
             BiFunction<? super Connection, ? super List<R>, ? extends Publisher<? extends T>> work) {
         requireLocking(sql);
         Objects.requireNonNull(work, "work");
-        return tools.transactions().around(
-                WHAT,
-                connection -> this.<R>lock(connection, sql, bind, row)
-                        .filter(rows -> !rows.isEmpty())
-                        .flatMapMany(rows -> Transaction.<Connection, T>start(connection, it -> work.apply(it, rows))));
+        return tools.transactions()
+                .around(
+                        WHAT,
+                        connection -> this.<R>lock(connection, sql, bind, row)
+                                .filter(rows -> !rows.isEmpty())
+                                .flatMapMany(rows ->
+                                        Transaction.<Connection, T>start(connection, it -> work.apply(it, rows))));
     }
 
     /**

@@ -183,10 +183,12 @@ public final class TransactionLock {
         }
         Function<Connection, Publisher<T>> whenLocked = marked;
         Function<Connection, Mono<Boolean>> locking = locks.locking(mode);
-        Mono<T> call = tools.transactions().around(
-                locks.what(),
-                connection ->
-                        locking.apply(connection).filter(all -> all).flatMapMany(all -> whenLocked.apply(connection)));
+        Mono<T> call = tools.transactions()
+                .around(
+                        locks.what(),
+                        connection -> locking.apply(connection)
+                                .filter(all -> all)
+                                .flatMapMany(all -> whenLocked.apply(connection)));
         for (NestedWriteCheck mark : marks) {
             call = mark.refuseInside(locks.what(), call);
         }

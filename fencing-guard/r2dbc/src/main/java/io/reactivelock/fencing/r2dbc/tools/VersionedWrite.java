@@ -91,8 +91,8 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return tools.transactions().<T>around(
-                        "versioned write", connection -> attempt(connection, false, read, change, write))
+        return tools.transactions()
+                .<T>around("versioned write", connection -> attempt(connection, false, read, change, write))
                 .retryWhen(repeats.retry());
     }
 
@@ -126,8 +126,8 @@ public final class VersionedWrite {
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
         // calls the function again after a conflict, because r2dbc-mariadb forgets the parameters of an executed
         // statement
-        Mono<Versioned<T>> row = Mono.defer(
-                () -> Transaction.<Connection, Versioned<T>>start(connection, read).singleOrEmpty());
+        Mono<Versioned<T>> row = Mono.defer(() ->
+                Transaction.<Connection, Versioned<T>>start(connection, read).singleOrEmpty());
         return row.flatMap(found -> written(connection, found, change, write)
                 .switchIfEmpty(Mono.defer(() -> conflict(found.version(), mayReadSnapshot, row))));
     }

@@ -100,9 +100,7 @@ final class RequestTransaction {
 
     /** Checks the token of the current lease. {@code Once} clears the variable that MySQL's enforced tables read. */
     Mono<Void> check(R2dbcFencingGuard guard) {
-        Mono<Void> mark = R2dbcPool.isMySql(pool)
-                ? run("SET @fencing_guard_check = UUID_SHORT()")
-                : Mono.empty();
+        Mono<Void> mark = R2dbcPool.isMySql(pool) ? run("SET @fencing_guard_check = UUID_SHORT()") : Mono.empty();
         return mark.then(guard.check(connection));
     }
 
