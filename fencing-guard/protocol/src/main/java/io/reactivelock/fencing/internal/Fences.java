@@ -26,6 +26,8 @@ interface Fences {
     Call<Void> advance(String resource, FencingToken token);
 
     /**
+     * Advances several fences.
+     *
      * @param progress returns a listener for each committed advance of one attempt
      */
     Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress);
