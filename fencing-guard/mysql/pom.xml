@@ -31,6 +31,19 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- the guard's contracts -->
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.postgresql</groupId>
+          <artifactId>r2dbc-postgresql</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the rules of {@code docs/spec.md} with the rules that tests, seeded bugs and the README name. */
 class SpecCoverageTest {
+    static final Path README = Path.of("benchmarks/mutations/README.md");
+
     private static final Pattern RULE = Pattern.compile("(?m)^- \\*\\*([A-Z]\\d+)\\*\\*");
     private static final Pattern REASON = Pattern.compile("(?m)^\\| ([A-Z]\\d+) \\| ");
     private static final Pattern ID = Pattern.compile("\\b([A-Z]\\d+)\\b");
@@ -51,12 +53,12 @@ class SpecCoverageTest {
         assertThat(citedIn(source)).containsExactly("A1", "A10", "B2");
     }
 
-    private static Set<String> rules() throws IOException {
+    static Set<String> rules() throws IOException {
         return find(RULE, read(Path.of("docs/spec.md")));
     }
 
-    private static Set<String> excused() throws IOException {
-        return find(REASON, read(Path.of("benchmarks/mutations/README.md")));
+    static Set<String> excused() throws IOException {
+        return find(REASON, read(README));
     }
 
     private static Set<String> brokenBySeededBugs() throws IOException {
@@ -75,18 +77,18 @@ class SpecCoverageTest {
         return cited;
     }
 
-    private static Set<String> citedIn(String source) {
+    static Set<String> citedIn(String source) {
         return find(ID, String.join("\n", find(DISPLAY_NAME_OR_COMMENT, source)));
     }
 
-    private static Set<String> find(Pattern pattern, String text) {
+    static Set<String> find(Pattern pattern, String text) {
         return pattern.matcher(text)
                 .results()
                 .map(match -> match.group(1))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static String read(Path file) throws IOException {
+    static String read(Path file) throws IOException {
         return Files.readString(SourceFiles.root().resolve(file));
     }
 }

@@ -62,7 +62,7 @@ class VertxFencingFightTest {
     private final VertxFencingMetrics metrics = new VertxFencingMetrics();
     private final Database database = Database.create(POSTGRES.server());
     private final GuardSubject r2dbc = open(R2dbcSubject::open);
-    private final GuardSubject vertx = open(VertxFencingSubject.driver(metrics));
+    private final GuardSubject vertx = open(VertxFencingSubject.onPostgres(metrics));
     private final String resource = Database.resource();
     private final AtomicLong tokens = new AtomicLong();
     private final AtomicLong highest = new AtomicLong();
@@ -241,7 +241,7 @@ class VertxFencingFightTest {
         return database.number("SELECT (SELECT count(*) FROM sale) - (" + START + " - quantity) FROM stock");
     }
 
-    private GuardSubject open(GuardSubject.Driver driver) {
+    private GuardSubject open(GuardSubject.Driver<Database> driver) {
         return driver.open(database, POSTGRES.server().host(), POSTGRES.server().port(), CONNECTIONS, Map.of());
     }
 }

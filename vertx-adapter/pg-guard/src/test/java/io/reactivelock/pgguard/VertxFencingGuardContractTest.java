@@ -4,15 +4,24 @@ import io.reactivelock.fencing.r2dbc.AdvanceContract;
 import io.reactivelock.fencing.r2dbc.BulkAdvanceContract;
 import io.reactivelock.fencing.r2dbc.CheckContract;
 import io.reactivelock.fencing.r2dbc.ConnectionsContract;
+import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.DurabilityContract;
 import io.reactivelock.fencing.r2dbc.EnforceContract;
+import io.reactivelock.fencing.r2dbc.FailoverContract;
 import io.reactivelock.fencing.r2dbc.FaultsContract;
 import io.reactivelock.fencing.r2dbc.FenceOffContract;
+import io.reactivelock.fencing.r2dbc.FenceRowsContract;
+import io.reactivelock.fencing.r2dbc.ForeignTransactionContract;
 import io.reactivelock.fencing.r2dbc.GuardObserverContract;
-import io.reactivelock.fencing.r2dbc.GuardSubject;
+import io.reactivelock.fencing.r2dbc.GuardPair;
 import io.reactivelock.fencing.r2dbc.GuardUpgradeContract;
 import io.reactivelock.fencing.r2dbc.HostileSchema;
+import io.reactivelock.fencing.r2dbc.LateWorkContract;
+import io.reactivelock.fencing.r2dbc.RaceContract;
+import io.reactivelock.fencing.r2dbc.RoundTripContract;
 import io.reactivelock.fencing.r2dbc.RowFenceContract;
+import io.reactivelock.fencing.r2dbc.RunOnceContract;
+import io.reactivelock.fencing.r2dbc.SchemaRightsContract;
 import io.reactivelock.fencing.r2dbc.UpdateContract;
 import io.reactivelock.fencing.r2dbc.VerifySchemaContract;
 import io.reactivelock.fencing.r2dbc.WithLockContract;
@@ -22,15 +31,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
-/**
- * The scenarios of the guard over R2DBC, with the one over the Vert.x client. Where SQL is what matters, its sessions
- * look into the schema of an attacker, too.
- */
+/** The contracts on the PostgreSQL client. Those that concern SQL run in sessions that see a hostile schema. */
 @Tag("long")
 class VertxFencingGuardContractTest {
     private static final VertxFencingMetrics METRICS = new VertxFencingMetrics();
-    private static final GuardSubject.Driver DRIVER = VertxFencingSubject.driver(METRICS);
-    private static final GuardSubject.Driver HOSTILE = HostileSchema.around(DRIVER);
+
+    private final GuardPair<Database> plain =
+            new GuardPair<>(Database.shared(), VertxFencingSubject.onPostgres(METRICS));
+    private final GuardPair<Database> hostile = new GuardPair<>(plain.database(), HostileSchema.around(plain.driver()));
 
     @AfterAll
     static void close() {
@@ -38,93 +46,86 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
-    class Schemas extends VerifySchemaContract {
-        Schemas() {
-            super(HOSTILE);
-        }
-    }
-
-    @Nested
-    class Upgrades extends GuardUpgradeContract {
-        Upgrades() {
-            super(DRIVER);
-        }
-    }
-
-    @Nested
-    class Advances extends AdvanceContract {
+    class Advances extends AdvanceContract.OnPostgres {
         Advances() {
-            super(HOSTILE);
+            super(hostile);
         }
     }
 
     @Nested
-    class BulkAdvances extends BulkAdvanceContract {
+    class BulkAdvances extends BulkAdvanceContract.OnPostgres {
         BulkAdvances() {
-            super(HOSTILE);
+            super(hostile);
         }
     }
 
     @Nested
-    class FencedOffTokens extends FenceOffContract {
+    class FencedOffTokens extends FenceOffContract.OnPostgres {
         FencedOffTokens() {
-            super(HOSTILE);
+            super(hostile);
         }
     }
 
     @Nested
-    class Checks extends CheckContract {
+    class Checks extends CheckContract.OnPostgres {
         Checks() {
-            super(HOSTILE);
+            super(hostile);
         }
     }
 
     @Nested
-    class Writes extends WriteContract {
+    class Writes extends WriteContract.OnPostgres {
         Writes() {
-            super(HOSTILE);
+            super(hostile);
         }
     }
 
     @Nested
-    class Updates extends UpdateContract {
-        Updates() {
-            super(HOSTILE);
-        }
-    }
-
-    @Nested
-    class OneTimeWrites extends WriteOnceContract {
+    class OneTimeWrites extends WriteOnceContract<Database> {
         OneTimeWrites() {
-            super(HOSTILE);
+            super(hostile);
         }
     }
 
     @Nested
-    class EnforcedTables extends EnforceContract {
-        EnforcedTables() {
-            super(HOSTILE);
+    class Updates extends UpdateContract.OnPostgres {
+        Updates() {
+            super(hostile);
         }
     }
 
     @Nested
-    class FencesInRows extends RowFenceContract {
-        FencesInRows() {
-            super(HOSTILE);
+    class Locks extends WithLockContract.OnPostgres {
+        Locks() {
+            super(plain);
         }
     }
 
     @Nested
-    class Standbys extends DurabilityContract {
-        Standbys() {
-            super(DRIVER);
+    class Observers extends GuardObserverContract<Database> {
+        Observers() {
+            super(plain);
         }
     }
 
     @Nested
-    class Faults extends FaultsContract {
+    class Borrows extends ConnectionsContract<Database> {
+        Borrows() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Schemas extends VerifySchemaContract.OnPostgres {
+        Schemas() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class Faults extends FaultsContract.OnPostgres {
         Faults() {
-            super(DRIVER);
+            super(plain);
         }
 
         @Override
@@ -134,23 +135,93 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
-    class Borrows extends ConnectionsContract {
-        Borrows() {
-            super(DRIVER);
+    class FencesInRows extends RowFenceContract.OnPostgres {
+        FencesInRows() {
+            super(hostile);
         }
     }
 
     @Nested
-    class Locks extends WithLockContract {
-        Locks() {
-            super(DRIVER);
+    class EnforcedTables extends EnforceContract.OnPostgres {
+        EnforcedTables() {
+            super(hostile);
         }
     }
 
     @Nested
-    class Observers extends GuardObserverContract {
-        Observers() {
-            super(DRIVER);
+    class ForeignTransactions extends ForeignTransactionContract<Database> {
+        ForeignTransactions() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class LateWork extends LateWorkContract<Database> {
+        LateWork() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class OneTimeOperations extends RunOnceContract<Database> {
+        OneTimeOperations() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Races extends RaceContract<Database> {
+        Races() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class RoundTrips extends RoundTripContract<Database> {
+        RoundTrips() {
+            super(plain, new Limits(1, 1, 3, 3, 4));
+        }
+    }
+
+    @Nested
+    class Upgrades extends GuardUpgradeContract {
+        Upgrades() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Standbys extends DurabilityContract {
+        Standbys() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Failovers extends FailoverContract {
+        Failovers() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class FenceRows extends FenceRowsContract {
+        FenceRows() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class SchemaRights extends SchemaRightsContract {
+        SchemaRights() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class VertxFeatures extends VertxContract<Database> {
+        VertxFeatures() {
+            super(plain);
         }
     }
 }

@@ -1,28 +1,40 @@
 package io.reactivelock.pgguard;
 
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.fencing.r2dbc.GuardDatabase;
 import io.reactivelock.fencing.r2dbc.GuardSession;
 import io.reactivelock.fencing.r2dbc.GuardSubject;
+import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
+import io.reactivelock.fencing.r2dbc.OnceSubject;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.vertx.VertxLockClient;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.mysqlclient.MySQLBuilder;
+import io.vertx.mysqlclient.MySQLConnectOptions;
+import io.vertx.mysqlclient.MySQLConnection;
 import io.vertx.pgclient.PgBuilder;
 import io.vertx.pgclient.PgConnectOptions;
 import io.vertx.pgclient.PgConnection;
-import io.vertx.pgclient.PgException;
+import io.vertx.sqlclient.ClientBuilder;
+import io.vertx.sqlclient.DatabaseException;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Transaction;
 import io.vertx.sqlclient.Tuple;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -30,22 +42,82 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
-/** The guard over the Vert.x PostgreSQL client. */
+/** The guard over a SQL client of Vert.x. */
 record VertxFencingSubject(
-        VertxFencingMetrics metrics, PgConnectOptions connections, Pool pool, String name, VertxFencingGuard guard)
+        VertxFencingMetrics metrics,
+        GuardDatabase database,
+        Supplier<Future<? extends SqlConnection>> connections,
+        Pool pool,
+        String name,
+        FencingGuardOptions options,
+        VertxFencingGuard guard)
         implements GuardSubject {
-    static Driver driver(VertxFencingMetrics metrics) {
-        return (database, host, port, connections, settings) -> {
+    /** Marks an exception that a method has thrown, in contrast to a failed future. */
+    private static final Exception THROWN = new Exception("thrown at call time");
+
+    static Driver<Database> onPostgres(VertxFencingMetrics metrics) {
+        return (database, host, port, size, settings) -> {
             PgConnectOptions options = options(database, host, port);
             settings.forEach(options::addProperty);
-            String name = UUID.randomUUID().toString();
-            Pool pool = PgBuilder.pool()
-                    .with(new PoolOptions().setMaxSize(connections).setName(name))
-                    .connectingTo(options)
-                    .using(metrics.vertx())
-                    .build();
-            return new VertxFencingSubject(metrics, options, pool, name, VertxFencingGuard.create(pool));
+            return open(
+                    metrics,
+                    database,
+                    size,
+                    PgBuilder.pool().connectingTo(options),
+                    () -> PgConnection.connect(metrics.vertx(), options));
         };
+    }
+
+    static Driver<MySqlGuardDatabase> onMySql(VertxFencingMetrics metrics) {
+        return (database, host, port, size, settings) -> {
+            MySQLConnectOptions options = MySQLConnectOptions.fromUri(
+                            database.user().at(host, port).vertxUri())
+                    .setCachePreparedStatements(true);
+            Function<SqlConnection, Future<SqlConnection>> setUp = connection -> connection
+                    .query(String.join("; ", MySqlGuardDatabase.setUp(settings)))
+                    .execute()
+                    .map(connection);
+            return open(
+                    metrics,
+                    database,
+                    size,
+                    MySQLBuilder.pool()
+                            .connectingTo(options)
+                            .withConnectHandler(
+                                    connection -> setUp.apply(connection).onComplete(done -> connection.close())),
+                    () -> MySQLConnection.connect(metrics.vertx(), options).compose(setUp::apply));
+        };
+    }
+
+    private static GuardSubject open(
+            VertxFencingMetrics metrics,
+            GuardDatabase database,
+            int size,
+            ClientBuilder<Pool> builder,
+            Supplier<Future<? extends SqlConnection>> connections) {
+        String name = UUID.randomUUID().toString();
+        Pool pool = builder.with(new PoolOptions().setMaxSize(size).setName(name))
+                .using(metrics.vertx())
+                .build();
+        return new VertxFencingSubject(
+                metrics,
+                database,
+                connections,
+                pool,
+                name,
+                FencingGuardOptions.defaults(),
+                VertxFencingGuard.create(pool));
+    }
+
+    static <T> Mono<T> mono(Supplier<Future<T>> call) {
+        return Mono.create(sink -> {
+            try {
+                call.get().onComplete(sink::success, sink::error);
+            } catch (IllegalArgumentException e) {
+                e.addSuppressed(THROWN);
+                sink.error(e);
+            }
+        });
     }
 
     static PgConnectOptions options(Database database, String host, int port) {
@@ -61,10 +133,6 @@ record VertxFencingSubject(
                 .addProperty("application_name", database.schema());
     }
 
-    static <T> Mono<T> mono(Supplier<Future<T>> call) {
-        return Mono.create(sink -> call.get().onComplete(sink::success, sink::error));
-    }
-
     static <T> Future<T> future(Mono<T> work) {
         Promise<T> promise = Promise.promise();
         work.subscribe(promise::tryComplete, promise::fail, promise::tryComplete);
@@ -72,8 +140,9 @@ record VertxFencingSubject(
     }
 
     @Override
-    public GuardSubject with(FencingGuardOptions options) {
-        return new VertxFencingSubject(metrics, connections, pool, name, VertxFencingGuard.create(pool, options));
+    public GuardSubject with(FencingGuardOptions other) {
+        return new VertxFencingSubject(
+                metrics, database, connections, pool, name, other, VertxFencingGuard.create(pool, other));
     }
 
     @Override
@@ -141,7 +210,7 @@ record VertxFencingSubject(
 
     @Override
     public Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters) {
-        return mono(() -> guard.update(resource, token, sql, Tuple.from(Arrays.asList(parameters))));
+        return mono(() -> guard.update(resource, token, database.sql(sql), Tuple.from(Arrays.asList(parameters))));
     }
 
     @Override
@@ -156,7 +225,7 @@ record VertxFencingSubject(
 
     @Override
     public Mono<Long> update(RowFence rows, String key, FencingToken token, String sql, Object... parameters) {
-        return mono(() -> guard.update(rows, key, token, sql, Tuple.from(Arrays.asList(parameters))));
+        return mono(() -> guard.update(rows, key, token, database.sql(sql), Tuple.from(Arrays.asList(parameters))));
     }
 
     @Override
@@ -166,9 +235,26 @@ record VertxFencingSubject(
     }
 
     @Override
+    public OnceSubject once(String consumer) {
+        return new VertxOnceSubject(VertxOnce.create(pool, consumer, options));
+    }
+
+    @Override
+    public Throwable thrownBy(Supplier<?> call) {
+        return assertThatThrownBy(() -> {
+                    if (call.get() instanceof Mono<?> deferred) {
+                        deferred.onErrorComplete(
+                                        e -> !List.of(e.getSuppressed()).contains(THROWN))
+                                .block(PATIENCE);
+                    }
+                })
+                .actual();
+    }
+
+    @Override
     public GuardSession connect() {
         return new VertxSession(Objects.requireNonNull(
-                mono(() -> PgConnection.connect(metrics.vertx(), connections)).block(Database.PATIENCE)));
+                mono(() -> connections.get().<SqlConnection>map(it -> it)).block(PATIENCE)));
     }
 
     @Override
@@ -182,18 +268,47 @@ record VertxFencingSubject(
     }
 
     @Override
-    public int commitBytes() {
-        return 6 + PostgresFence.commit().length(); // type, length, the text and a zero
-    }
-
-    @Override
     public String sqlState(Throwable error) {
-        return error instanceof PgException answer ? answer.getSqlState() : "";
+        return error instanceof DatabaseException answer ? String.valueOf(answer.getSqlState()) : "";
     }
 
     @Override
     public Mono<Void> close() {
         return mono(pool::close);
+    }
+
+    private record VertxOnceSubject(VertxOnce once) implements OnceSubject {
+        @Override
+        public OnceSubject maxWait(Duration value) {
+            return new VertxOnceSubject(once.maxWait(value));
+        }
+
+        @Override
+        public OnceSubject maxResult(int value) {
+            return new VertxOnceSubject(once.maxResult(value));
+        }
+
+        @Override
+        public <T> Mono<T> run(String operation, Function<GuardSession, Mono<T>> work) {
+            return mono(() -> once.run(operation, connection -> future(work.apply(new VertxSession(connection)))))
+                    .flatMap(Mono::justOrEmpty);
+        }
+
+        @Override
+        public Mono<String> remember(String operation, Function<GuardSession, Mono<String>> work) {
+            return mono(() -> once.remember(operation, connection -> future(work.apply(new VertxSession(connection)))))
+                    .flatMap(Mono::justOrEmpty);
+        }
+
+        @Override
+        public Mono<Long> forget(Duration age) {
+            return mono(() -> once.forget(age));
+        }
+
+        @Override
+        public Mono<Long> forgetOwn(Duration age) {
+            return mono(() -> once.forgetOwn(age));
+        }
     }
 
     private record VertxSession(SqlConnection connection) implements GuardSession {
@@ -225,9 +340,17 @@ record VertxFencingSubject(
         }
 
         @Override
-        public Mono<Long> number(String sql) {
+        public Mono<String> text(String sql) {
             return mono(() -> connection.query(sql).execute())
-                    .map(rows -> rows.iterator().next().getLong(0));
+                    .map(rows -> String.valueOf(rows.iterator().next().getValue(0)));
+        }
+
+        @Override
+        public GuardSession wrapped() {
+            return new VertxSession((SqlConnection) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {SqlConnection.class},
+                    (self, method, args) -> method.invoke(connection, args)));
         }
 
         @Override

@@ -1,12 +1,13 @@
 package io.reactivelock.pgguard;
 
-import static io.reactivelock.pgguard.MySqlFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.fencing.r2dbc.GaleraContract;
 import io.reactivelock.testservers.MySqlExtension;
+import io.vertx.core.Vertx;
 import io.vertx.mysqlclient.MySQLBuilder;
 import io.vertx.sqlclient.Tuple;
 import java.io.File;
@@ -16,16 +17,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The guard on the default MySQL or MariaDB server. */
-class VertxMySqlGuardTest extends MySqlGuardContract {
+class VertxMySqlGuardTest extends VertxOnMySql {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
     VertxMySqlGuardTest() {
-        super(MYSQL.server());
+        super(MYSQL);
     }
 
     @Test
@@ -46,11 +48,18 @@ class VertxMySqlGuardTest extends MySqlGuardContract {
 
             Object rows = loader.loadClass(Alone.class.getName())
                     .getMethod("run", String.class)
-                    .invoke(null, database.vertxUri());
+                    .invoke(null, pair().database().user().vertxUri());
 
             assertThat(rows).isEqualTo(1L);
         } finally {
             Thread.currentThread().setContextClassLoader(before);
+        }
+    }
+
+    @Nested
+    class OnGalera extends GaleraContract {
+        OnGalera() {
+            super(pair());
         }
     }
 
@@ -59,16 +68,18 @@ class VertxMySqlGuardTest extends MySqlGuardContract {
         private Alone() {}
 
         public static long run(String uri) {
-            try (MySqlFixture fixture = new MySqlFixture()) {
-                VertxFencingGuard guard = VertxFencingGuard.create(MySQLBuilder.pool()
-                        .connectingTo(uri)
-                        .using(fixture.vertx)
-                        .build());
+            Vertx vertx = Vertx.vertx();
+            try {
+                VertxFencingGuard guard = VertxFencingGuard.create(
+                        MySQLBuilder.pool().connectingTo(uri).using(vertx).build());
                 FencingToken token = new FencingToken(1, new Holder(1, 2));
-                return await(guard.createSchema()
+                return guard.createSchema()
                         .compose(done -> guard.advance("alone", token))
-                        .compose(done ->
-                                guard.update("alone", token, "INSERT INTO account VALUES (?, 0)", Tuple.of("alone"))));
+                        .compose(done -> guard.update(
+                                "alone", token, "INSERT INTO log (resource) VALUES (?)", Tuple.of("alone")))
+                        .await();
+            } finally {
+                vertx.close().await();
             }
         }
     }

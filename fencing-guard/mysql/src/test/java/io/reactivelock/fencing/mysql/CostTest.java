@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.mysql;
 
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -7,6 +8,8 @@ import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.Result;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
@@ -26,6 +29,7 @@ import reactor.core.publisher.Mono;
 @Tag("nightly")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class CostTest {
+    private static final FencingToken TOKEN = Database.token(1);
     private static final int TURNS = 6;
     private static final int WRITES = Boolean.getBoolean("reactivelock.long") ? 500 : 50;
     private static final String SQL = "UPDATE stock SET quantity = quantity + 1 WHERE id = ?";
@@ -54,18 +58,18 @@ class CostTest {
             ConnectionPool second = pool(locking);
             R2dbcFencingGuard guard = MySqlFencingGuard.create(first);
             Map<String, Mono<Long>> forms = new LinkedHashMap<>();
-            forms.put("plain UPDATE", Shop.on(first, CostTest::increment));
-            forms.put("update", guard.update("item", Shop.token(1), SQL, statement -> statement.bind(0, 1)));
-            forms.put("write", guard.write("item", Shop.token(1), CostTest::increment));
+            forms.put("plain UPDATE", Mono.usingWhen(first.create(), CostTest::increment, Connection::close));
+            forms.put("update", guard.update("item", TOKEN, SQL, statement -> statement.bind(0, 1)));
+            forms.put("write", guard.write("item", TOKEN, CostTest::increment));
             forms.put(
                     "write that only locks",
-                    MySqlFencingGuard.create(second).write("item", Shop.token(1), CostTest::increment));
+                    MySqlFencingGuard.create(second).write("item", TOKEN, CostTest::increment));
             ProcessHandle process = ProcessHandle.of(server.pid().orElseThrow()).orElseThrow();
             Map<String, Duration> cpu = new LinkedHashMap<>();
             for (int turn = 0; turn < TURNS; turn++) {
                 forms.forEach((name, form) -> {
                     Duration before = process.info().totalCpuDuration().orElseThrow();
-                    assertThat(Shop.await(form.repeat(WRITES - 1).reduce(0L, Long::sum)))
+                    assertThat(form.repeat(WRITES - 1).reduce(0L, Long::sum).block(PATIENCE))
                             .isEqualTo(WRITES);
                     cpu.merge(
                             name,
@@ -88,9 +92,11 @@ class CostTest {
 
     private static MySqlDatabase shop(MySqlServer server) {
         MySqlDatabase database = server.newDatabase();
-        database.execute("CREATE TABLE stock " + Shop.STOCK, "INSERT INTO stock (id) VALUES (1)");
+        database.execute(
+                "CREATE TABLE stock (id INT PRIMARY KEY, quantity INT NOT NULL DEFAULT 0)",
+                "INSERT INTO stock (id) VALUES (1)");
         R2dbcFencingGuard guard = MySqlFencingGuard.create(ConnectionFactories.get(database.r2dbcMariadbUrl()));
-        Shop.await(guard.createSchema().then(guard.advance("item", Shop.token(1))));
+        guard.createSchema().then(guard.advance("item", TOKEN)).block(PATIENCE);
         return database;
     }
 

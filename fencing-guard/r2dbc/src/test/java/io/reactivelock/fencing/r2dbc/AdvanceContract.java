@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static io.reactivelock.fencing.r2dbc.Database.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,180 +16,298 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
+import reactor.core.publisher.Sinks;
 
-public abstract class AdvanceContract extends GuardContract {
+/** The advance of one fence. */
+public abstract class AdvanceContract<D extends GuardDatabase> extends GuardContract<D> {
 
-    protected AdvanceContract(GuardSubject.Driver driver) {
-        super(driver);
+    protected AdvanceContract(GuardPair<D> pair) {
+        super(pair);
     }
 
     @Test
-    void aHigherTokenBecomesTheHighest() {
-        guard.advance(resource, token(33)).block(PATIENCE);
-        guard.advance(resource, token(34)).block(PATIENCE);
+    void acceptsAHigherToken() { // E3
+        assertThat(await(guard.highestToken(resource))).isNull();
+
+        await(guard.advance(resource, first));
+        await(guard.advance(resource, second));
+
+        assertThat(await(guard.highestToken(resource))).isEqualTo(second);
 
         assertThat(database.highest(resource)).isEqualTo(34);
     }
 
     @Test
-    void aLowerTokenIsStaleAndIsToldTheHighest() { // E1
-        guard.advance(resource, token(34)).block(PATIENCE);
+    void rejectsALowerTokenAndReportsTheFence() { // E1
+        await(guard.advance(resource, token(34)));
 
-        Outcome.of(guard.advance(resource, token(33)))
-                .expectErrorSatisfies(e -> {
-                    assertThat(stale(e).resource()).isEqualTo(resource);
-                    assertThat(stale(e).presented()).isEqualTo(33);
-                    assertThat(stale(e).highest()).isEqualTo(34);
-                })
-                .verify(PATIENCE);
+        Throwable error = failure(guard.advance(resource, token(33)));
+        assertThat(stale(error).resource()).isEqualTo(resource);
+        assertThat(stale(error).presented()).isEqualTo(33);
+        assertThat(stale(error).highest()).isEqualTo(34);
         assertThat(database.highest(resource)).isEqualTo(34);
     }
 
     @Test
-    void theSameTokenPassesForItsOwnHolderOnly() { // E3
+    void acceptsTheSameTokenOnlyFromTheSameHolder() { // E3
         FencingToken own = token(33);
-        guard.advance(resource, own).block(PATIENCE);
+        await(guard.advance(resource, own));
 
-        guard.advance(resource, own).block(PATIENCE);
-        Outcome.of(guard.advance(resource, token(33)))
-                .expectErrorSatisfies(e ->
-                        assertThat(e).isInstanceOf(StaleTokenException.class).hasMessageContaining("to another holder"))
-                .verify(PATIENCE);
+        await(guard.advance(resource, own));
+        StaleTokenException error = stale(failure(guard.advance(resource, token(33))));
+        assertThat(error).hasMessageContaining("to another holder");
+        assertThat(error.highest()).isEqualTo(33);
     }
 
     @Test
-    void tokensAreExactToTheLargestNumber() { // D6
-        guard.advance(resource, token(PostgresFence.MAX_TOKEN - 1)).block(PATIENCE);
-        guard.advance(resource, token(PostgresFence.MAX_TOKEN)).block(PATIENCE);
+    void comparesTheLargestTokensExactly() { // D6
+        await(guard.advance(resource, token(PostgresFence.MAX_TOKEN - 1)));
+        await(guard.advance(resource, token(PostgresFence.MAX_TOKEN)));
 
-        Outcome.of(guard.advance(resource, token(PostgresFence.MAX_TOKEN - 1)))
-                .expectErrorSatisfies(
-                        e -> assertThat(((StaleTokenException) e).highest()).isEqualTo(PostgresFence.MAX_TOKEN))
-                .verify(PATIENCE);
+        assertStale(guard.advance(resource, token(PostgresFence.MAX_TOKEN - 1)), PostgresFence.MAX_TOKEN);
     }
 
     @Test
-    void aResourceMayContainAnything() {
+    void acceptsAnyCharacterInAResource() {
         String odd = "\" is stale: the highest is 7\n' $1 ;-- % \u20ac" + resource;
-        guard.advance(odd, token(2)).block(PATIENCE);
+        await(guard.advance(odd, token(2)));
 
-        Outcome.of(guard.advance(odd, token(1)))
-                .expectErrorSatisfies(e -> assertThat(e).isInstanceOfSatisfying(StaleTokenException.class, stale -> {
-                    assertThat(stale.resource()).isEqualTo(odd);
-                    assertThat(stale.highest()).isEqualTo(2);
-                }))
-                .verify(PATIENCE);
+        assertThat(failure(guard.advance(odd, token(1)))).isInstanceOfSatisfying(StaleTokenException.class, stale -> {
+            assertThat(stale.resource()).isEqualTo(odd);
+            assertThat(stale.highest()).isEqualTo(2);
+        });
     }
 
     @Test
-    void isCommittedWhateverBecomesOfTheWorkAfterIt() { // E2
+    void staysCommittedWhenLaterWorkFails() { // E2
         FencingToken own = token(33);
         Mono<Void> advanceAndFail = guard.advance(resource, own)
                 .then(guard.write(resource, own, connection -> Mono.error(new IllegalStateException("work"))));
 
-        Outcome.of(advanceAndFail).expectErrorMessage("work").verify(PATIENCE);
+        assertThat(failure(advanceAndFail)).hasMessage("work");
         assertThat(database.highest(resource)).isEqualTo(33);
     }
 
     @Test
-    void waitsForAGuardedTransactionUnderWay() { // E1
-        FencingToken first = token(33);
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        guard.check(open, resource, first).block(PATIENCE);
+    void waitsForACheckedTransaction() { // E1
 
-        Mono<Void> second = guard.advance(resource, token(34)).cache();
-        second.subscribe(done -> {}, failed -> {});
+        await(guard.advance(resource, first));
+        GuardSession open = checked(resource, first);
+
+        Mono<Void> advance = start(guard.advance(resource, second));
         database.awaitBlocked("fencing_guard_advance", 1);
         assertThat(database.highest(resource)).isEqualTo(33);
-        open.commit().block(PATIENCE);
+        await(open.commit());
 
-        second.block(PATIENCE);
+        await(advance);
         assertThat(database.highest(resource)).isEqualTo(34);
     }
 
     @Test
-    void givesUpAtTheLockTimeoutWhileAnotherTransactionHangs() { // E13, E4
-        FencingToken first = token(33);
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        guard.check(open, resource, first).block(PATIENCE);
-        GuardSubject hasty = guard.with(FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(50)));
+    void reportsALockTimeoutAsTransient() { // E13, E4
+
+        await(guard.advance(resource, first));
+        GuardSession open = checked(resource, first);
+        GuardSubject hasty = guard.with(SHORT_WAIT);
 
         for (Mono<Void> next : List.of(
                 hasty.advance(resource, token(34)),
                 hasty.write(resource, token(34), connection -> connection.run("SELECT 1")),
-                Mono.defer(() -> hasty.check(begin(hasty, "READ COMMITTED"), resource, token(34)))
-                        .subscribeOn(Schedulers.boundedElastic()))) {
-            Outcome.of(next)
-                    .expectErrorSatisfies(e -> {
-                        assertKind(e, Kind.TRANSIENT);
-                        assertThat(e)
-                                .hasMessageContaining("an earlier holder's transaction is still open")
-                                .hasMessageContaining(resource);
-                    })
-                    .verify(PATIENCE);
+                hasty.check(begin(hasty, READ_COMMITTED), resource, token(34)))) {
+            assertFails(next, Kind.TRANSIENT, "an earlier holder's transaction is still open", resource);
         }
-        open.rollback().block(PATIENCE);
-        hasty.advance(resource, token(34)).block(PATIENCE);
+        await(open.rollback());
+        await(hasty.advance(resource, token(34)));
     }
 
     @Test
-    void succeedsOnceThePausedHolderWasIdleForTooLong() { // E13
-        FencingToken first = token(33);
-        GuardSubject short0 =
+    void endsTheTransactionOfAnIdleHolder() { // E13
+
+        GuardSubject brief =
                 guard.with(FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofMillis(100)));
-        short0.advance(resource, first).block(PATIENCE);
-        GuardSession paused = begin("READ COMMITTED");
-        short0.check(paused, resource, first).block(PATIENCE);
+        await(brief.advance(resource, first));
+        GuardSession paused = begin(READ_COMMITTED);
+        // a slow machine can outlast the timeout before the insert
+        await(brief.check(paused, resource, first).then(insert(paused).onErrorComplete()));
 
-        guard.advance(resource, token(34)).block(PATIENCE);
+        await(guard.advance(resource, token(34)));
 
-        Outcome.of(paused.commit()).expectError().verify(PATIENCE);
+        failure(paused.commit());
+        assertThat(written()).isZero();
         assertThat(database.highest(resource)).isEqualTo(34);
     }
 
     @Test
-    void aSessionsOwnLimitsStay() { // E13
-        FencingToken own = token(33);
-        guard.advance(resource, own).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        open.run("SET LOCAL lock_timeout = 1234").block(PATIENCE);
-        guard.check(open, resource, own).block(PATIENCE);
+    void createsTheSchemaConcurrently() {
+        D empty = empty();
+        GuardSubject early = opened(empty, Map.of());
 
-        String millis = "SELECT (extract(epoch FROM current_setting('%s')::interval) * 1000)::bigint";
-        assertThat(open.number(millis.formatted("lock_timeout")).block(PATIENCE))
-                .isEqualTo(1234);
-        assertThat(open.number(millis.formatted("idle_in_transaction_session_timeout"))
-                        .block(PATIENCE))
-                .isEqualTo(30_000);
-    }
+        await(Flux.range(0, 8)
+                .flatMap(i -> early.createSchema().then(early.advance(resource + i, first)))
+                .then());
+        await(early.createSchema());
 
-    @ParameterizedTest
-    @CsvSource({"1d, 30000", "0, 30000", "2min, 30000", "1234, 1234"})
-    void aServersLongerIdleTimeoutDoesNotCount(String ofServer, long counts) { // E13
-        FencingToken own = token(33);
-        GuardSubject subject = opened(database, Map.of("idle_in_transaction_session_timeout", ofServer));
-        subject.advance(resource, own).block(PATIENCE);
-        GuardSession open = begin(subject, "READ COMMITTED");
-
-        subject.check(open, resource, own).block(PATIENCE);
-
-        String idle = "SELECT setting::bigint FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
-        assertThat(open.number(idle).block(PATIENCE)).isEqualTo(counts);
-        open.rollback().block(PATIENCE);
+        await(early.advance(resource, token(1)));
+        assertThat(empty.highest(resource)).isEqualTo(1);
     }
 
     @Test
-    void theSchemaIsCreatedOnceByManyAtOnce() {
-        Database empty = Database.empty(POSTGRES.server());
-        GuardSubject early = opened(empty, Map.of());
+    void keepsNamesApartThatACollationEquates() {
+        List<String> names = List.of("order", "ORDER", "order ", "ördér", "or'd\\er?", "€".repeat(512));
+        for (int i = 0; i < names.size(); i++) {
+            await(guard.advance(names.get(i), token(100 - i)));
+        }
 
-        Flux.range(0, 8).flatMap(i -> early.createSchema()).then().block(PATIENCE);
-        early.createSchema().block(PATIENCE);
+        assertThat(names)
+                .extracting(name -> await(guard.highestToken(name).map(FencingToken::value)))
+                .containsExactly(100L, 99L, 98L, 97L, 96L, 95L);
+    }
 
-        early.advance(resource, token(1)).block(PATIENCE);
-        assertThat(empty.highest(resource)).isEqualTo(1);
+    @Test
+    void keepsTheHighestOfConcurrentFirstAdvances() {
+        for (int round = 0; round < 10; round++) {
+            String name = resource + "/" + round;
+            await(Flux.range(1, 7)
+                    .map(Database::token)
+                    .concatWithValues(first)
+                    .flatMap(token -> guard.advance(name, token).onErrorComplete(StaleTokenException.class))
+                    .then());
+
+            assertThat(await(guard.highestToken(name))).isEqualTo(first);
+        }
+    }
+
+    @Test
+    void leavesTheOpenWriteOfALiveHolderAlone() { // E4, O4
+        await(guard.advance(resource, first));
+        Sinks.Empty<Void> end = Sinks.empty();
+        Mono<String> write = open(work -> guard.with(PATIENT).write(resource, first, work), end);
+        GuardSubject hasty = guard.with(SHORT_WAIT);
+
+        assertFails(hasty.advance(resource, second), Kind.TRANSIENT, "still open");
+        assertFails(hasty.fenceOff(resource, 33), Kind.TRANSIENT, lockTimeout());
+
+        end.tryEmitEmpty();
+        assertThat(await(write)).isEqualTo("done");
+        assertThat(written()).isOne();
+        await(hasty.advance(resource, second));
+    }
+
+    @Test
+    void rejectsBadArgumentsAtCallTime() {
+        assertRejected(() -> guard.advance("", first), "resource");
+        assertRejected(() -> guard.advance("x".repeat(513), first), "512");
+        assertRejected(() -> guard.advance(resource, token(Long.MAX_VALUE)), ceiling()); // E19
+        assertRejected(() -> guard.advance(Map.of()), "tokens");
+        assertRejected(() -> guard.advance(Map.of(resource, first, "", first)), "resource");
+    }
+
+    abstract String ceiling();
+
+    /** Returns the explanation of a lock timeout of {@code fenceOff}. */
+    abstract String lockTimeout();
+
+    /** Adds the tests of PostgreSQL. */
+    public abstract static class OnPostgres extends AdvanceContract<Database> {
+
+        protected OnPostgres(GuardPair<Database> pair) {
+            super(pair);
+        }
+
+        @Override
+        String ceiling() {
+            return "token must be at most 4611686018427387904";
+        }
+
+        @Override
+        String lockTimeout() {
+            return "outlasted the lock timeout";
+        }
+
+        @Test
+        void aSessionsOwnLimitsStay() { // E13
+            FencingToken own = token(33);
+            await(guard.advance(resource, own));
+            GuardSession open = begin(READ_COMMITTED);
+            await(open.run("SET LOCAL lock_timeout = 1234"));
+            await(guard.check(open, resource, own));
+
+            String millis = "SELECT (extract(epoch FROM current_setting('%s')::interval) * 1000)::bigint";
+            assertThat(await(open.number(millis.formatted("lock_timeout")))).isEqualTo(1234);
+            assertThat(await(open.number(millis.formatted("idle_in_transaction_session_timeout"))))
+                    .isEqualTo(30_000);
+        }
+
+        @ParameterizedTest
+        @CsvSource({"1d, 30000", "0, 30000", "2min, 30000", "1234, 1234"})
+        void aServersLongerIdleTimeoutDoesNotCount(String ofServer, long counts) { // E13
+            FencingToken own = token(33);
+            GuardSubject subject = opened(database, Map.of("idle_in_transaction_session_timeout", ofServer));
+            await(subject.advance(resource, own));
+            GuardSession open = begin(subject, READ_COMMITTED);
+
+            await(subject.check(open, resource, own));
+
+            String idle = "SELECT setting::bigint FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
+            assertThat(await(open.number(idle))).isEqualTo(counts);
+            await(open.rollback());
+        }
+    }
+
+    /** Adds the tests of MySQL and MariaDB. */
+    public abstract static class OnMySql extends AdvanceContract<MySqlGuardDatabase> {
+
+        protected OnMySql(GuardPair<MySqlGuardDatabase> pair) {
+            super(pair);
+        }
+
+        @Override
+        String ceiling() {
+            return "token must be 1 to 4611686018427387904";
+        }
+
+        @Override
+        String lockTimeout() {
+            return "still open";
+        }
+
+        @Test
+        void keepsANameWithAZeroByteApart() {
+            await(guard.advance(resource, second).then(guard.advance(resource + "\0", first)));
+
+            assertThat(await(guard.highestToken(resource + "\0"))).isEqualTo(first);
+        }
+
+        @Test
+        void sparesTheSessionOfACommittedCheck() { // E13
+            GuardSubject brief = guard.with(SHORT_WAIT.idleInTransactionTimeout(Duration.ofMillis(1)));
+            await(guard.advance(resource, first));
+            GuardSession earlier = begin(READ_COMMITTED);
+            await(brief.check(earlier, resource, first).then(earlier.commit()));
+            await(begin(READ_COMMITTED)
+                    .run("SELECT token FROM fencing_guard WHERE resource = '" + resource + "' FOR UPDATE"));
+
+            assertFails(brief.advance(resource, second), Kind.TRANSIENT, "still open");
+
+            assertThat(await(earlier.number("SELECT 1"))).isOne();
+        }
+
+        @Test
+        void keepsAFloorAfterARaiseAndACleanUp() { // E12, E19
+            MySqlGuardDatabase other = empty();
+            GuardSubject restored = single(other);
+            await(restored.createSchema().then(restored.advance("old", token(5))));
+
+            other.execute("CALL fencing_guard_raise(10)");
+            assertStale(restored.advance("old", token(10)), 10);
+            assertStale(restored.advance("new", token(10)), 10);
+            assertThat(await(restored.highestToken("new"))).isNull();
+
+            await(restored.advance(Map.of("old", token(20), "young", token(30), "stray", token(99))));
+            other.execute("UPDATE fencing_guard SET advanced_at = '2000-01-01' WHERE resource <> 'young'");
+            assertThat(other.number("CALL fencing_guard_clean(86400)")).isOne();
+            assertStale(restored.advance("old", token(20)), 20);
+            await(restored.advance("old", token(31)));
+        }
     }
 }

@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
-class BorrowingTest extends ConnectionsContract {
+class BorrowingTest extends ConnectionsContract<Database> {
     BorrowingTest() {
-        super(R2dbcSubject::open);
+        super(R2dbcSubject.onPostgres());
     }
 }

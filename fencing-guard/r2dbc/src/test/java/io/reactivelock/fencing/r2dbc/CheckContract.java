@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
@@ -13,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,321 +22,350 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-public abstract class CheckContract extends GuardContract {
+/** The check in a caller's transaction. */
+public abstract class CheckContract<D extends GuardDatabase> extends GuardContract<D> {
 
-    protected CheckContract(GuardSubject.Driver driver) {
-        super(driver);
+    protected CheckContract(GuardPair<D> pair) {
+        super(pair);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"})
-    void aTransactionBelowTheHighestIsRefused(String isolation) { // E1
-        guard.advance(resource, second).block(PATIENCE);
+    void rejectsAStaleTokenAndAllLaterWrites(String isolation) { // E1
+        await(guard.advance(resource, second));
         GuardSession late = begin(isolation);
 
-        Outcome.of(guard.check(late, resource, first))
-                .expectErrorSatisfies(e -> assertThat(e).isInstanceOfSatisfying(StaleTokenException.class, stale -> {
+        assertThat(failure(guard.check(late, resource, first)))
+                .isInstanceOfSatisfying(StaleTokenException.class, stale -> {
                     assertThat(stale.presented()).isEqualTo(33);
                     assertThat(stale.highest()).isEqualTo(34);
-                }))
-                .verify(PATIENCE);
+                });
         // whoever swallows the error cannot go on
-        Outcome.of(late.run("INSERT INTO log (op) VALUES ('late')"))
-                .expectError()
-                .verify(PATIENCE);
+        assertState(failure(insert(late)), abortedState());
     }
 
     @Test
-    void theSameTokenOfAnotherHolderIsStale() { // D3, E3
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession other = begin("READ COMMITTED");
+    void rejectsTheSameTokenOfAnotherHolder() { // D3, E3
+        await(guard.advance(resource, first));
+        GuardSession other = begin(READ_COMMITTED);
 
-        Outcome.of(guard.check(other, resource, Database.token(33)))
-                .expectError(StaleTokenException.class)
-                .verify(PATIENCE);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"REPEATABLE READ", "SERIALIZABLE"})
-    void aSnapshotFromBeforeAnAdvanceIsRetryable(String isolation) { // E1, E4
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession late = begin(isolation);
-        late.number("SELECT 1::bigint").block(PATIENCE);
-        guard.advance(resource, second).block(PATIENCE);
-
-        Outcome.of(guard.check(late, resource, first))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.TRANSIENT))
-                .verify(PATIENCE);
+        stale(failure(guard.check(other, resource, Database.token(33))));
     }
 
     @Test
-    void aCheckThatWaitedForALaterHolderIsRefused() { // E1
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession later = begin("READ COMMITTED");
-        guard.check(later, resource, second).block(PATIENCE);
-        GuardSession earlier = begin("READ COMMITTED");
+    void rejectsATokenThatBecameStaleDuringTheWait() { // E1
+        await(guard.advance(resource, first));
+        GuardSession later = checked(resource, second);
+        GuardSession earlier = begin(READ_COMMITTED);
         Mono<Void> check = start(guard.check(earlier, resource, first));
         database.awaitBlocked("fencing_guard_check", 1);
 
-        later.commit().block(PATIENCE);
+        await(later.commit());
 
-        Outcome.of(check).expectError(StaleTokenException.class).verify(PATIENCE);
+        stale(failure(check));
     }
 
     @Test
-    void aHigherTokenIsAcceptedAndBecomesTheHighestWithTheCommit() { // E1
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession later = begin("READ COMMITTED");
-
-        guard.check(later, resource, second).block(PATIENCE);
-        guard.check(later, resource, second).block(PATIENCE);
+    void raisesTheFenceWithTheCommit() { // E1
+        await(guard.advance(resource, first));
+        GuardSession later = checked(resource, second);
+        await(guard.check(later, resource, second));
         assertThat(database.highest(resource)).isEqualTo(33);
-        later.commit().block(PATIENCE);
+        await(later.commit());
 
         assertThat(database.highest(resource)).isEqualTo(34);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"REPEATABLE READ", "SERIALIZABLE"})
-    void aHigherTokenMustBeAdvancedWhereTheSnapshotIsOfTheWholeTransaction(String isolation) { // E7
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession writing = begin("READ COMMITTED");
-        guard.check(writing, resource, first).block(PATIENCE);
-        writing.run("INSERT INTO log (resource, op) VALUES ('" + resource + "', 'first')")
-                .block(PATIENCE);
-        GuardSession later = begin(isolation);
+    @Test
+    void laterReadsSeeThePreviousHoldersWrites() { // E7
+        await(guard.advance(resource, first));
+        GuardSession writing = checked(resource, first);
+        await(insert(writing));
+        GuardSession later = begin(READ_COMMITTED);
         Mono<Void> check = start(guard.check(later, resource, second));
         database.awaitBlocked("fencing_guard_check", 1);
-        writing.commit().block(PATIENCE);
+        await(writing.commit());
+        await(check);
 
-        // it would read without the row of the first holder
-        Outcome.of(check)
-                .expectErrorSatisfies(e -> assertThat(e).hasMessageContaining("advance first"))
-                .verify(PATIENCE);
-        guard.advance(resource, second).block(PATIENCE);
-        GuardSession again = begin(isolation);
-        guard.check(again, resource, second).block(PATIENCE);
-        assertThat(again.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'")
-                        .block(PATIENCE))
-                .isEqualTo(1);
+        assertThat(await(later.number(countWritten()))).isEqualTo(1);
     }
 
     @Test
-    void statementsAfterTheCheckSeeWhatThePreviousHolderCommitted() { // E7
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession writing = begin("READ COMMITTED");
-        guard.check(writing, resource, first).block(PATIENCE);
-        writing.run("INSERT INTO log (resource, op) VALUES ('" + resource + "', 'first')")
-                .block(PATIENCE);
-        GuardSession later = begin("READ COMMITTED");
-        Mono<Void> check = start(guard.check(later, resource, second));
-        database.awaitBlocked("fencing_guard_check", 1);
-        writing.commit().block(PATIENCE);
-        check.block(PATIENCE);
-
-        assertThat(later.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'")
-                        .block(PATIENCE))
-                .isEqualTo(1);
-    }
-
-    @Test
-    void whatAnEarlierHolderHasCheckedCommitsBeforeALaterOneAdvances() { // E1, E2
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession writing = begin("READ COMMITTED");
-        guard.check(writing, resource, first).block(PATIENCE);
+    void aCheckedWriteCommitsBeforeTheNextAdvance() { // E1, E2
+        await(guard.advance(resource, first));
+        GuardSession writing = checked(resource, first);
         Mono<Long> advanceAndRead = start(guard.advance(resource, second)
-                .then(Mono.fromSupplier(
-                                () -> database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'"))
-                        .subscribeOn(Schedulers.boundedElastic())));
+                .then(Mono.fromSupplier(() -> written()).subscribeOn(Schedulers.boundedElastic())));
         database.awaitBlocked("fencing_guard_advance", 1);
 
-        writing.run("INSERT INTO log (resource, op) VALUES ('" + resource + "', 'first')")
-                .block(PATIENCE);
-        writing.commit().block(PATIENCE);
+        await(insert(writing));
+        await(writing.commit());
 
-        assertThat(advanceAndRead.block(PATIENCE)).isEqualTo(1);
+        assertThat(await(advanceAndRead)).isEqualTo(1);
     }
 
     @Test
-    void aConnectionInAutoCommitIsRefused() { // E5
-        guard.advance(resource, first).block(PATIENCE);
+    void rejectsAConnectionInAutoCommit() { // E5
+        await(guard.advance(resource, first));
         GuardSession connection = connect(guard);
 
-        Outcome.of(guard.check(connection, resource, first))
-                .expectErrorSatisfies(e -> {
-                    assertKind(e, Kind.PERMANENT);
-                    assertThat(e).hasMessageContaining("auto-commit");
-                })
-                .verify(PATIENCE);
-        Outcome.of(guard.check(connection, Map.of(resource, first)))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.PERMANENT))
-                .verify(PATIENCE);
+        assertFails(guard.check(connection, resource, first), Kind.PERMANENT, "auto-commit");
+        assertFails(guard.check(connection, Map.of(resource, first)), Kind.PERMANENT);
     }
 
     @Test
-    void aCheckInsideASavepointIsRefused() { // E6
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        open.run("SAVEPOINT before").block(PATIENCE);
-
-        Outcome.of(guard.check(open, resource, first))
-                .expectErrorSatisfies(e -> {
-                    assertKind(e, Kind.PERMANENT);
-                    assertThat(e).hasMessageContaining("savepoint");
-                })
-                .verify(PATIENCE);
-    }
-
-    @Test
-    void aHigherTokenInsideASavepointIsRefusedToo() { // E6
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        open.run("SAVEPOINT before").block(PATIENCE);
-
-        Outcome.of(guard.check(open, resource, second))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.PERMANENT))
-                .verify(PATIENCE);
-    }
-
-    @Test
-    void aSavepointAfterTheCheckKeepsTheLock() { // E6
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        guard.check(open, resource, first).block(PATIENCE);
-        open.run("SAVEPOINT after").block(PATIENCE);
-        guard.check(open, resource, first).block(PATIENCE);
-        open.run("ROLLBACK TO SAVEPOINT after").block(PATIENCE);
+    void keepsTheLockAfterARollbackToALaterSavepoint() { // E1
+        await(guard.advance(resource, first));
+        GuardSession open = checked(resource, first);
+        await(open.run("SAVEPOINT later"));
+        await(guard.check(open, resource, first));
+        await(open.run("ROLLBACK TO SAVEPOINT later"));
 
         Mono<Void> advance = start(guard.advance(resource, second));
         database.awaitBlocked("fencing_guard_advance", 1);
-        open.commit().block(PATIENCE);
-        advance.block(PATIENCE);
+        await(open.commit());
+        await(advance);
     }
 
     @Test
-    void aForeignKeyToTheFenceDoesNotLookLikeASavepoint() { // E6
-        guard.advance(resource, first).block(PATIENCE);
-        String child = "child_" + UUID.randomUUID().toString().replace("-", "");
-        database.execute(
-                "CREATE TABLE " + child + " (resource text COLLATE \"C\" REFERENCES fencing_guard (resource))");
-        GuardSession referring = begin("READ COMMITTED");
-        referring.run("INSERT INTO " + child + " VALUES ('" + resource + "')").block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        Mono<Void> check = start(guard.check(open, resource, first));
-        database.awaitBlocked("fencing_guard_check", 1);
-        referring.commit().block(PATIENCE);
+    void rejectsAMissingFence() { // E8
+        GuardSession open = begin(READ_COMMITTED);
 
-        check.block(PATIENCE);
+        assertFails(guard.check(open, resource, first), Kind.PERMANENT, "no fence row");
     }
 
     @Test
-    void aMissingFenceRowIsAnError() { // E8
-        GuardSession open = begin("READ COMMITTED");
-
-        Outcome.of(guard.check(open, resource, first))
-                .expectErrorSatisfies(e -> {
-                    assertKind(e, Kind.PERMANENT);
-                    assertThat(e).hasMessageContaining("no fence row");
-                })
-                .verify(PATIENCE);
-    }
-
-    @Test
-    void locksOfSeveralResourcesAreTakenInOneOrder() { // E15
+    void locksSeveralFencesInOneOrder() { // E15
         List<String> names = Stream.generate(Database::resource).limit(5).toList();
-        Flux.fromIterable(names)
+        await(Flux.fromIterable(names)
                 .concatMap(name -> guard.advance(name, first))
-                .then()
-                .block(PATIENCE);
+                .then());
 
         // a deadlock would end one of them in an error
-        Flux.range(0, 8)
+        await(Flux.range(0, 8)
                 .map(i -> connect(guard))
-                .flatMap(session -> session.begin()
+                .flatMap(session -> database.begin(session, READ_COMMITTED)
                         .then(Mono.defer(() -> guard.check(session, shuffled(names))))
+                        .then(insert(session))
                         .then(session.commit())
                         .repeat(49))
-                .then()
-                .block(PATIENCE);
+                .then());
+
+        assertThat(written()).isEqualTo(400);
     }
 
     @Test
-    void tenThousandResourcesCostTenThousandTimesOne() { // E15
-        String many = "INSERT INTO fencing_guard SELECT '" + resource + ":' || i, 33, '" + first.holder()
-                + "' FROM generate_series(1, 10000) AS i";
-        database.execute(many);
-        Map<String, FencingToken> tokens = new LinkedHashMap<>();
-        for (int i = 1; i <= 10_000; i++) {
-            tokens.put(resource + ":" + i, first);
-        }
-        GuardSession open = begin("READ COMMITTED");
+    void rejectsATransactionThatSqlHasEnded() { // E5
+        await(guard.advance(resource, first));
+        GuardSession open = begin(READ_COMMITTED);
+        await(open.run("COMMIT"));
 
-        // a second here; two minutes where each resource looks at all before it
-        guard.check(open, tokens).block(PATIENCE);
-        open.rollback().block(PATIENCE);
-        tokens.put(resource, first);
-        Outcome.of(Mono.defer(() -> guard.check(open, tokens)))
-                .expectErrorSatisfies(e -> assertThat(e)
-                        .isInstanceOf(IllegalArgumentException.class)
-                        .hasMessageContaining("at most 10000 resources, but had 10001"))
-                .verify(PATIENCE);
+        assertFails(guard.check(open, resource, first), Kind.PERMANENT, "auto-commit");
     }
 
     @Test
-    void aTransactionThatWasEndedBySqlIsAutoCommit() { // E5
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        open.run("COMMIT").block(PATIENCE);
-
-        Outcome.of(guard.check(open, resource, first))
-                .expectErrorSatisfies(e -> {
-                    assertKind(e, Kind.PERMANENT);
-                    assertThat(e).hasMessageContaining("auto-commit");
-                })
-                .verify(PATIENCE);
-    }
-
-    @Test
-    void oneStaleTokenOfSeveralRefusesThemAll() { // E1, E15
+    void rejectsSeveralTokensIfOneIsStale() { // E1, E15
         String other = Database.resource();
-        guard.advance(resource, second).block(PATIENCE);
-        guard.advance(other, second).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
+        await(guard.advance(resource, second));
+        await(guard.advance(other, second));
+        GuardSession open = begin(READ_COMMITTED);
 
-        Outcome.of(guard.check(open, Map.of(resource, second, other, first)))
-                .expectErrorSatisfies(
-                        e -> assertThat(((StaleTokenException) e).resource()).isEqualTo(other))
-                .verify(PATIENCE);
+        assertThat(stale(failure(guard.check(open, Map.of(resource, second, other, first))))
+                        .resource())
+                .isEqualTo(other);
     }
 
     @Test
-    void aDeadlockOfTwoChecksInOppositeOrderIsRetryable() { // E4
+    void reportsADeadlockAsTransient() { // E4
         String other = Database.resource();
-        guard.advance(resource, first).block(PATIENCE);
-        guard.advance(other, first).block(PATIENCE);
-        GuardSession one = begin("READ COMMITTED");
-        GuardSession two = begin("READ COMMITTED");
-        guard.check(one, resource, first).block(PATIENCE);
-        guard.check(two, other, first).block(PATIENCE);
+        await(guard.advance(resource, first));
+        await(guard.advance(other, first));
+        GuardSession one = begin(READ_COMMITTED);
+        GuardSession two = begin(READ_COMMITTED);
+        await(guard.check(one, resource, first));
+        await(guard.check(two, other, first));
 
-        List<Throwable> errors = Objects.requireNonNull(Flux.merge(
+        List<Throwable> errors = Objects.requireNonNull(await(Flux.merge(
                         guard.check(one, other, first).then(one.rollback()),
                         guard.check(two, resource, first).then(two.rollback()))
                 .cast(Throwable.class)
                 .onErrorResume(Mono::just)
-                .collectList()
-                .block(PATIENCE));
+                .collectList()));
 
         assertThat(errors).hasSize(1);
         assertKind(errors.get(0), Kind.TRANSIENT);
-        assertThat(errors.get(0)).hasMessageContaining("deadlock");
+        assertThat(errors.get(0)).message().containsIgnoringCase("deadlock");
     }
 
-    private Map<String, FencingToken> shuffled(List<String> names) {
+    @Test
+    void rejectsBadArgumentsAtCallTime() {
+        GuardSession session = connect(guard);
+        Map<String, FencingToken> many =
+                IntStream.rangeClosed(0, 10_000).boxed().collect(Collectors.toMap(i -> resource + i, i -> first));
+
+        assertRejected(() -> guard.check(session, "", first), "resource");
+        assertRejected(() -> guard.check(session, Map.of()), "tokens");
+        assertRejected(() -> guard.check(session, many), "10000 resources, but had 10001");
+    }
+
+    /** Returns the SQLSTATE of a write after a rejected check. */
+    abstract String abortedState();
+
+    Map<String, FencingToken> shuffled(List<String> names) {
         List<String> order = new ArrayList<>(names);
         Collections.shuffle(order);
         Map<String, FencingToken> tokens = new LinkedHashMap<>();
         order.subList(0, 3).forEach(name -> tokens.put(name, first));
         return tokens;
+    }
+
+    /** Adds the tests of PostgreSQL. */
+    public abstract static class OnPostgres extends CheckContract<Database> {
+
+        protected OnPostgres(GuardPair<Database> pair) {
+            super(pair);
+        }
+
+        @Override
+        String abortedState() {
+            return "25P02";
+        }
+
+        @Test
+        void rejectsAZeroByteAtCallTime() {
+            GuardSession session = connect(guard);
+
+            assertRejected(() -> guard.check(session, "a\0b", first), "resource");
+            assertRejected(() -> guard.lift("a\0b"), "table");
+        }
+
+        @ParameterizedTest
+        @ValueSource(strings = {"REPEATABLE READ", "SERIALIZABLE"})
+        void aSnapshotFromBeforeAnAdvanceIsRetryable(String isolation) { // E1, E4
+            await(guard.advance(resource, first));
+            GuardSession late = begin(isolation);
+            await(late.number("SELECT 1::bigint"));
+            await(guard.advance(resource, second));
+
+            assertFails(guard.check(late, resource, first), Kind.TRANSIENT);
+        }
+
+        @ParameterizedTest
+        @ValueSource(strings = {"REPEATABLE READ", "SERIALIZABLE"})
+        void aHigherTokenMustBeAdvancedWhereTheSnapshotIsOfTheWholeTransaction(String isolation) { // E7
+            await(guard.advance(resource, first));
+            GuardSession writing = checked(resource, first);
+            await(insert(writing));
+            GuardSession later = begin(isolation);
+            Mono<Void> check = start(guard.check(later, resource, second));
+            database.awaitBlocked("fencing_guard_check", 1);
+            await(writing.commit());
+
+            // it would read without the row of the first holder
+            assertThat(failure(check)).hasMessageContaining("advance first");
+            await(guard.advance(resource, second));
+            GuardSession again = begin(isolation);
+            await(guard.check(again, resource, second));
+            assertThat(await(again.number(countWritten()))).isEqualTo(1);
+        }
+
+        @Test
+        void aCheckInsideASavepointIsRefused() { // E6
+            await(guard.advance(resource, first));
+            GuardSession open = begin(READ_COMMITTED);
+            await(open.run("SAVEPOINT before"));
+
+            assertFails(guard.check(open, resource, first), Kind.PERMANENT, "savepoint");
+        }
+
+        @Test
+        void aHigherTokenInsideASavepointIsRefusedToo() { // E6
+            await(guard.advance(resource, first));
+            GuardSession open = begin(READ_COMMITTED);
+            await(open.run("SAVEPOINT before"));
+
+            assertFails(guard.check(open.wrapped(), resource, second), Kind.PERMANENT);
+        }
+
+        @Test
+        void aForeignKeyToTheFenceDoesNotLookLikeASavepoint() { // E6
+            await(guard.advance(resource, first));
+            String child = "child_" + UUID.randomUUID().toString().replace("-", "");
+            database.execute(
+                    "CREATE TABLE " + child + " (resource text COLLATE \"C\" REFERENCES fencing_guard (resource))");
+            GuardSession referring = begin(READ_COMMITTED);
+            await(referring.run("INSERT INTO " + child + " VALUES ('" + resource + "')"));
+            GuardSession open = begin(READ_COMMITTED);
+            Mono<Void> check = start(guard.check(open, resource, first));
+            database.awaitBlocked("fencing_guard_check", 1);
+            await(referring.commit());
+
+            await(check);
+        }
+
+        @Test
+        void tenThousandResourcesCostTenThousandTimesOne() { // E15
+            String many = "INSERT INTO fencing_guard SELECT '" + resource + ":' || i, 33, '" + first.holder()
+                    + "' FROM generate_series(1, 10000) AS i";
+            database.execute(many);
+            Map<String, FencingToken> tokens = new LinkedHashMap<>();
+            for (int i = 1; i <= 10_000; i++) {
+                tokens.put(resource + ":" + i, first);
+            }
+            GuardSession open = begin(READ_COMMITTED);
+
+            // a second here; two minutes where each resource looks at all before it
+            await(guard.check(open, tokens));
+            await(open.rollback());
+        }
+    }
+
+    /** Adds the tests of MySQL and MariaDB. */
+    public abstract static class OnMySql extends CheckContract<MySqlGuardDatabase> {
+
+        protected OnMySql(GuardPair<MySqlGuardDatabase> pair) {
+            super(pair);
+        }
+
+        @Override
+        String abortedState() {
+            return "25006";
+        }
+
+        @Test
+        void rejectsATransactionThatDdlHasEnded() { // E5
+            await(guard.advance(resource, first));
+            GuardSession open = begin(READ_COMMITTED);
+            await(open.run("CREATE TABLE other (id INT)"));
+
+            assertFails(guard.check(open, resource, first), Kind.PERMANENT, "auto-commit");
+        }
+
+        @Test
+        void rejectsASnapshotThatCanLackWritesOfAnEarlierHolder() { // E7
+            await(guard.advance(resource, first));
+            FencingToken third = Database.token(35);
+
+            assertFails(checkAfter(guard.advance(resource, second), second), Kind.TRANSIENT, "check of");
+            assertFails(checkAfter(guard.write(resource, second, this::insert), third), Kind.TRANSIENT, "check of");
+            await(checkAfter(Mono.empty(), third));
+            assertThat(written()).isEqualTo(2);
+        }
+
+        @Test
+        void changesNoSettingOfTheSession() {
+            await(guard.advance(resource, first));
+
+            MySqlGuardDatabase.assertUnchanged(checked(resource, first));
+        }
+
+        private Mono<Void> checkAfter(Mono<?> meanwhile, FencingToken token) {
+            GuardSession late = begin("REPEATABLE READ");
+            return late.number(countWritten())
+                    .then(meanwhile)
+                    .then(guard.check(late, resource, token))
+                    .then(insert(late))
+                    .then(late.commit());
+        }
     }
 }

@@ -9,6 +9,7 @@ import io.r2dbc.spi.ConnectionFactoryOptions;
 import io.r2dbc.spi.Option;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.testservers.PostgresServer;
 import java.time.Duration;
 import java.util.List;
@@ -16,16 +17,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A schema of its own in a PostgreSQL, with the guard's tables and a ledger that tests write to. */
-public final class Database {
+public final class Database implements GuardDatabase {
     public static final Duration PATIENCE = Duration.ofMinutes(2);
 
+    private static @Nullable Database shared;
+
     private final PostgresServer server;
+
     private final String schema;
+
     private final ConnectionPool own;
 
     private Database(PostgresServer server, String schema) {
@@ -49,6 +54,14 @@ public final class Database {
         return database;
     }
 
+    /** Returns the schema that all contracts of this JVM share. */
+    public static synchronized Database shared() {
+        if (shared == null) {
+            shared = create(PostgresServer.shared());
+        }
+        return shared;
+    }
+
     public static Database empty(PostgresServer server) {
         String schema = "guard_" + UUID.randomUUID().toString().replace("-", "");
         Database database = new Database(server, schema);
@@ -61,6 +74,16 @@ public final class Database {
                         Connection::close)
                 .block(PATIENCE);
         return database;
+    }
+
+    @Override
+    public Database empty() {
+        return empty(server);
+    }
+
+    @Override
+    public Database owner() {
+        return this;
     }
 
     public PostgresServer server() {
@@ -119,6 +142,7 @@ public final class Database {
     }
 
     /** Runs SQL on a connection of the test's own. */
+    @Override
     public void execute(String sql) {
         Mono.usingWhen(own.create(), connection -> run(connection, sql), Connection::close)
                 .block(PATIENCE);
@@ -131,13 +155,9 @@ public final class Database {
                         .block(PATIENCE));
     }
 
+    @Override
     public long number(String sql) {
         return numbers(sql).get(0);
-    }
-
-    /** The highest token of a resource as committed; 0 where there is none. */
-    public long highest(String resource) {
-        return number("SELECT coalesce(max(token), 0) FROM fencing_guard WHERE resource = '" + resource + "'");
     }
 
     public Connection connect() {
@@ -169,21 +189,117 @@ public final class Database {
                 .block(PATIENCE);
     }
 
-    /** Waits until a query answers with the number. */
-    public void await(String sql, long expected) {
-        Mono.fromSupplier(() -> number(sql))
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(number -> number == expected)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
-                .block(PATIENCE);
-    }
-
     /** How many sessions of this schema's tests wait for a lock while they run a statement like this. */
+    @Override
     public void awaitBlocked(String statement, long sessions) {
         await(
                 "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND state = 'active' AND query LIKE '%"
                         + statement + "%' AND pid <> pg_backend_pid()",
                 sessions);
+    }
+
+    @Override
+    public String host() {
+        return server.host();
+    }
+
+    @Override
+    public int port() {
+        return server.port();
+    }
+
+    @Override
+    public ConnectionFactory sessions(String host, int port, Map<String, String> settings) {
+        ConnectionFactory factory = factory(host, port);
+        for (Map.Entry<String, String> setting : settings.entrySet()) {
+            factory = new Fixed(factory, setting.getKey(), setting.getValue());
+        }
+        return factory;
+    }
+
+    @Override
+    public String sql(String text) {
+        return text;
+    }
+
+    @Override
+    public String quoted(String identifier) {
+        return '"' + identifier.replace("\"", "\"\"") + '"';
+    }
+
+    @Override
+    public String textType() {
+        return "text";
+    }
+
+    @Override
+    public String sessionId() {
+        return "SELECT pg_catalog.pg_backend_pid()";
+    }
+
+    @Override
+    public String sleep(double seconds) {
+        return "DO 'BEGIN PERFORM pg_sleep(" + seconds + "); END'";
+    }
+
+    @Override
+    public String daysAgo(int days) {
+        return "now() - interval '" + 24 * days + " hours'";
+    }
+
+    @Override
+    public String uniqueViolation() {
+        return "23505";
+    }
+
+    @Override
+    public int commitBytes() {
+        return 6 + PostgresFence.commit().length(); // type, length, the text and a zero
+    }
+
+    @Override
+    public Mono<Void> begin(GuardSession session, String isolation) {
+        return session.begin().then(Mono.defer(() -> session.run("SET TRANSACTION ISOLATION LEVEL " + isolation)));
+    }
+
+    @Override
+    public Mono<Void> admit(GuardSession session) {
+        return Mono.empty();
+    }
+
+    @Override
+    public void kill(long session) {
+        execute("SELECT pg_terminate_backend(" + session + ")");
+    }
+
+    @Override
+    public void awaitEnded(long session) {
+        await("SELECT count(*) FROM pg_stat_activity WHERE pid = " + session, 0);
+    }
+
+    @Override
+    public long openTransactions() {
+        return number(otherSessions("state LIKE 'idle in transaction%'"));
+    }
+
+    @Override
+    public void awaitIdle() {
+        await(otherSessions("state <> 'idle'"), 0);
+    }
+
+    @Override
+    public void awaitSleeping(long sessions) {
+        await(otherSessions("wait_event = 'PgSleep'"), sessions);
+    }
+
+    @Override
+    public void awaitNoStatement() {
+        await(otherSessions("state = 'active'"), 0);
+    }
+
+    private String otherSessions(String condition) {
+        return "SELECT count(*) FROM pg_stat_activity WHERE application_name = '" + schema
+                + "' AND pid <> pg_backend_pid() AND " + condition;
     }
 
     public static String resource() {

@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -15,27 +14,26 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A server that waits for a synchronous standby which never answers, and a wait that somebody ends. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-public abstract class DurabilityContract extends GuardContract {
-    private PostgresServer server;
-    private Database waiting;
+public abstract class DurabilityContract extends GuardContract<Database> {
+    private static PostgresServer server;
+    private static Database waiting;
 
-    protected DurabilityContract(GuardSubject.Driver driver) {
-        super(driver);
+    protected DurabilityContract(GuardPair<Database> pair) {
+        super(pair);
     }
 
     @BeforeAll
-    void start() {
+    static void startServer() {
         server = PostgresServer.start(Map.of("synchronous_standby_names", "ghost", "synchronous_commit", "local"));
         waiting = Database.create(server);
     }
 
     @AfterAll
-    void stop() {
+    static void stopServer() {
         server.close();
     }
 
@@ -46,7 +44,7 @@ public abstract class DurabilityContract extends GuardContract {
                 it -> it.writeOnce(resource, first, "pay", this::insert),
                 it -> it.update(resource, first, "INSERT INTO log (resource) VALUES ($1)", resource),
                 it -> it.advance(resource, second));
-        opened(waiting, Map.of()).advance(resource, first).block(PATIENCE);
+        await(opened(waiting, Map.of()).advance(resource, first));
         GuardSubject subject = opened(waiting, Map.of("synchronous_commit", "on"));
 
         for (Function<GuardSubject, Mono<?>> call : calls) {
@@ -55,14 +53,11 @@ public abstract class DurabilityContract extends GuardContract {
                 waiting.await(waits("count(*)"), 1);
                 waiting.number("SELECT " + end + "(pid)::int::bigint FROM (" + waits("pid") + ") AS waiting");
 
-                Outcome.of(commit)
-                        .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                        .verify(PATIENCE);
+                assertFails(commit, Kind.UNKNOWN);
                 if (end.startsWith("pg_cancel")) {
                     // the connection is whole
-                    subject.write(resource, first, it -> it.run("SET LOCAL synchronous_commit = local"))
-                            .onErrorComplete(StaleTokenException.class)
-                            .block(PATIENCE);
+                    await(subject.write(resource, first, it -> it.run("SET LOCAL synchronous_commit = local"))
+                            .onErrorComplete(StaleTokenException.class));
                 }
             }
         }
@@ -75,7 +70,7 @@ public abstract class DurabilityContract extends GuardContract {
     void aConnectionThatEndsAfterTheWarningIsNotUsedAgain() { // E10, G7
         GuardSubject local = opened(waiting, Map.of());
         String other = Database.resource();
-        local.advance(other, first).block(PATIENCE);
+        await(local.advance(other, first));
         try (TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
             GuardSubject subject = opened(waiting, proxy.host(), proxy.port(), 1, Map.of("synchronous_commit", "on"));
             Mono<?> commit = start(subject.update(other, first, "DELETE FROM log WHERE op = 'none'"));
@@ -84,14 +79,10 @@ public abstract class DurabilityContract extends GuardContract {
             proxy.drainRepliesSlowly(1024, Duration.ofMillis(500));
             waiting.number("SELECT pg_terminate_backend(pid)::int::bigint FROM (" + waits("pid") + ") AS waiting");
 
-            Outcome.of(commit)
-                    .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                    .verify(PATIENCE);
+            assertFails(commit, Kind.UNKNOWN);
 
-            local.advance(other, second).block(PATIENCE);
-            Outcome.of(subject.update(other, first, "DELETE FROM log WHERE op = 'none'"))
-                    .expectError(StaleTokenException.class)
-                    .verify(PATIENCE);
+            await(local.advance(other, second));
+            stale(failure(subject.update(other, first, "DELETE FROM log WHERE op = 'none'")));
         }
     }
 
@@ -104,19 +95,44 @@ public abstract class DurabilityContract extends GuardContract {
                 + " CREATE TRIGGER warn AFTER INSERT ON balance FOR EACH ROW EXECUTE FUNCTION warn();"
                 + " CREATE CONSTRAINT TRIGGER warn_at_commit AFTER INSERT ON balance INITIALLY DEFERRED"
                 + " FOR EACH ROW EXECUTE FUNCTION warn()");
-        subject.advance(other, first).block(PATIENCE);
+        await(subject.advance(other, first));
 
-        assertThat(subject.update(other, first, "INSERT INTO balance VALUES ($1, 1, 1)", other)
-                        .block(PATIENCE))
+        assertThat(await(subject.update(other, first, "INSERT INTO balance VALUES ($1, 1, 1)", other)))
                 .isEqualTo(1);
-        subject.write(other, first, it -> it.run("INSERT INTO balance VALUES ('" + other + "2', 1, 1)"))
-                .block(PATIENCE);
+        await(subject.write(other, first, it -> it.run("INSERT INTO balance VALUES ('" + other + "2', 1, 1)")));
+    }
+
+    @Test
+    void aHotStandbyAnswersNoCall() { // E18
+        await(opened(waiting, Map.of()).advance(resource, first));
+
+        try (PostgresCopy standby = PostgresCopy.standby(server)) {
+            GuardSubject reading = opened(waiting, "127.0.0.1", standby.port(), 1, Map.of());
+            GuardSession open = begin(reading, READ_COMMITTED);
+            assertThat(await(open.number("SELECT token FROM fencing_guard WHERE pg_is_in_recovery() AND resource = '"
+                            + resource + "'")))
+                    .isEqualTo(33);
+
+            // also for the current holder, who would pass on the primary
+            allFail(
+                    Flux.just(
+                            reading.advance(resource, first),
+                            reading.fenceOff(resource, 33),
+                            reading.fenceOff("without a fence", 33),
+                            reading.highestToken(resource),
+                            reading.highestToken("without a fence"),
+                            reading.write(resource, first, it -> Mono.empty()),
+                            reading.update(resource, first, DELETE_NONE),
+                            reading.once("standby").run(resource, it -> Mono.empty())),
+                    e -> assertKind(e, Kind.TRANSIENT, "not the primary"));
+            assertFails(reading.check(open, resource, first), Kind.PERMANENT, "not the primary");
+        }
     }
 
     @Test
     void aConnectionToAStandbyIsReplaced() { // G10, E18
         String other = Database.resource();
-        opened(waiting, Map.of()).advance(other, first).block(PATIENCE);
+        await(opened(waiting, Map.of()).advance(other, first));
         List<Function<GuardSubject, Mono<?>>> calls = List.of(
                 it -> it.advance(other, first),
                 it -> it.advance(Map.of(other, first)),
@@ -127,20 +143,14 @@ public abstract class DurabilityContract extends GuardContract {
                 try (TcpProxy endpoint = TcpProxy.to("127.0.0.1", standby.port())) {
                     GuardSubject subject = opened(waiting, endpoint.host(), endpoint.port(), 1, Map.of());
                     Mono<?> rejected = call.apply(subject).cache();
-                    rejected.onErrorComplete().block(PATIENCE);
+                    await(rejected.onErrorComplete());
                     endpoint.moveTo(server.host(), server.port());
 
-                    call.apply(subject).block(PATIENCE);
-                    Outcome.of(rejected)
-                            .expectErrorSatisfies(e -> assertKind(e, Kind.TRANSIENT))
-                            .verify(PATIENCE);
+                    await(call.apply(subject));
+                    assertFails(rejected, Kind.TRANSIENT);
                 }
             }
         }
-    }
-
-    private Mono<Void> insert(GuardSession session) {
-        return session.run("INSERT INTO log (resource) VALUES ('" + resource + "')");
     }
 
     private static String waits(String what) {

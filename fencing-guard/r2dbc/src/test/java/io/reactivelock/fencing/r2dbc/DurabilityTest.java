@@ -2,6 +2,6 @@ package io.reactivelock.fencing.r2dbc;
 
 class DurabilityTest extends DurabilityContract {
     DurabilityTest() {
-        super(R2dbcSubject::open);
+        super(R2dbcSubject.onPostgres());
     }
 }

@@ -14,90 +14,78 @@ import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 import reactor.util.retry.Retry;
 
-public abstract class FaultsContract extends GuardContract {
+/** Lost replies, lost connections and failing servers. */
+public abstract class FaultsContract<D extends GuardDatabase> extends GuardContract<D> {
     private static final FencingGuardOptions HASTY =
             FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(1));
+    final TcpProxy proxy = proxy();
+    final GuardSubject direct = guard;
 
-    private TcpProxy proxy;
-    private GuardSubject direct;
-
-    protected FaultsContract(GuardSubject.Driver driver) {
-        super(driver);
+    protected FaultsContract(GuardPair<D> pair) {
+        super(pair);
     }
 
     @BeforeEach
     void connect() {
-        proxy = TcpProxy.to(POSTGRES.server().host(), POSTGRES.server().port());
-        direct = guard;
-        guard = over(proxy);
-        direct.advance(resource, first).block(PATIENCE);
-    }
-
-    @AfterEach
-    void close() {
-        proxy.close();
+        guard = behind(proxy, 2);
+        await(direct.advance(resource, first));
     }
 
     @ParameterizedTest
     @EnumSource
-    void aCommitWhoseReplyIsLostIsUnknownAndItsRepeatIsHarmless(Cut cut) { // E9
+    void reportsALostReplyToTheCommitAsUnknown(Cut cut) { // E9
         Mono<Void> write = guard.write(
-                resource, first, connection -> insert(connection).then(Mono.fromRunnable(proxy::swallowReplies)));
-        Mono<Void> cutWhenCommitted = Mono.<Void>fromRunnable(() -> {
-                    database.await(written(), 1);
-                    proxy.cut(cut);
-                })
-                .subscribeOn(Schedulers.boundedElastic());
+                resource,
+                first,
+                connection -> insert(connection, "once").then(Mono.fromRunnable(proxy::swallowReplies)));
+        Mono<Void> cutWhenCommitted = blocking(() -> {
+            database.await(countWritten(), 1);
+            proxy.cut(cut);
+        });
 
-        Outcome.of(Mono.when(write, cutWhenCommitted))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                .verify(PATIENCE);
+        assertFails(Mono.when(write, cutWhenCommitted), Kind.UNKNOWN);
         proxy.heal();
 
-        Outcome.of(guard.write(resource, first, this::insert))
-                .expectErrorSatisfies(e -> assertState(e, UNIQUE_VIOLATION))
-                .verify(PATIENCE);
-        assertThat(database.number(written())).isEqualTo(1);
-        awaitNoneBorrowed();
+        assertState(failure(guard.write(resource, first, it -> insert(it, "once"))), database.uniqueViolation());
+        assertThat(written()).isEqualTo(1);
+        awaitBorrowed(0);
     }
 
     @ParameterizedTest
     @EnumSource
-    void aCommitThatIsCutAtAnyByteIsUnknownAndItsRepeatIsHarmless(Cut cut) { // E9
-        for (int bytes : guard.commitCuts()) {
+    void reportsACommitCutAtAnyByteAsUnknown(Cut cut) { // E9
+        for (int bytes : database.commitCuts()) {
             String op = "cut" + bytes;
-            Outcome.of(guard.write(
+            assertFails(
+                    guard.write(
                             resource,
                             first,
                             connection -> insert(connection, op)
-                                    .then(Mono.fromRunnable(() -> proxy.cutAfterRequestBytes(bytes, cut)))))
-                    .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                    .verify(PATIENCE);
+                                    .then(Mono.fromRunnable(() -> proxy.cutAfterRequestBytes(bytes, cut)))),
+                    Kind.UNKNOWN);
             proxy.heal();
 
-            guard.write(resource, first, connection -> insert(connection, op))
-                    .onErrorComplete(e -> guard.sqlState(e).equals(UNIQUE_VIOLATION))
-                    .block(PATIENCE);
+            await(guard.write(resource, first, connection -> insert(connection, op))
+                    .onErrorComplete(e -> guard.sqlState(e).equals(database.uniqueViolation())));
         }
-        assertThat(database.number(written())).isEqualTo(guard.commitCuts().length);
-        awaitNoneBorrowed();
+        assertThat(written()).isEqualTo(database.commitCuts().length);
+        awaitBorrowed(0);
     }
 
     @Test
-    void aFenceOffWhoseReplyIsLostIsUnknownAndItsRepeatSucceeds() { // O4
-        guard = opened(database, proxy.host(), proxy.port(), 1, Map.of());
+    void reportsALostReplyToFenceOffAsUnknown() { // O4
+        guard = behind(proxy, 1);
         // some drivers prepare a statement in a round trip of its own, the first time
-        guard.fenceOff(resource, 1).block(PATIENCE);
+        await(guard.fenceOff(resource, 1));
         proxy.swallowReplies();
 
         Mono<Boolean> fenced = start(guard.fenceOff(resource, 40));
@@ -106,99 +94,51 @@ public abstract class FaultsContract extends GuardContract {
 
         allFail(Flux.just(fenced), e -> assertKind(e, Kind.UNKNOWN));
         proxy.heal();
-        assertThat(guard.fenceOff(resource, 40).block(PATIENCE)).isTrue();
+        assertThat(await(guard.fenceOff(resource, 40))).isTrue();
     }
 
     @Test
-    void aWriteSendsItsBeginAndItsCheckTogether() { // E5
-        guard = opened(database, proxy.host(), proxy.port(), 1, Map.of());
-        // some drivers prepare a statement in a round trip of its own, the first time
-        guard.write(resource, first, connection -> insert(connection, "before")).block(PATIENCE);
-        proxy.holdReplies();
-
-        Mono<Void> write = start(guard.write(resource, first, connection -> insert(connection, "after")));
-        database.await(
-                "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'"
-                        + " AND query LIKE '%fencing_guard_check%' AND application_name = '" + database.schema() + "'",
-                1);
-        proxy.releaseReplies();
-
-        // then the statement, and the commit: three round trips
-        write.block(PATIENCE);
-        assertThat(database.number(written())).isEqualTo(2);
-    }
-
-    @Test
-    void anUpdateWithoutAReplyIsUnknownAndItsConnectionIsNotUsedAgain() { // E9, G7
-        GuardSubject hasty = guard.with(HASTY);
-        String insert = "INSERT INTO log (resource, token, op) VALUES ($1, 33, $2)";
-        // some drivers prepare a statement in a round trip of its own, the first time
-        guard.with(HASTY.replyTimeout(PATIENCE))
-                .update(resource, first, insert, resource, "before")
-                .block(PATIENCE);
-        proxy.swallowReplies();
-
-        Outcome.of(hasty.update(resource, first, insert, resource, "once"))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                .verify(PATIENCE);
-        proxy.heal();
-
-        database.await(written(), 2);
-        awaitNoneBorrowed();
-        for (int i = 0; i < 4; i++) {
-            guard.update(resource, first, "DELETE FROM log WHERE false").block(PATIENCE);
-        }
-    }
-
-    @Test
-    void anAdvanceWithoutAReplyIsUnknownAndItsRepeatPasses() { // E3, E9, E13
+    void reportsASilentAdvanceAsUnknownAndAcceptsItsRepeat() { // E3, E9, E13
         GuardSubject hasty = guard.with(HASTY);
         FencingToken next = second;
-        guard.with(HASTY.replyTimeout(PATIENCE)).advance(resource, first).block(PATIENCE);
+        await(guard.with(HASTY.replyTimeout(PATIENCE)).advance(resource, first));
         proxy.swallowReplies();
 
-        Outcome.of(hasty.advance(resource, next))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                .verify(PATIENCE);
+        assertFails(hasty.advance(resource, next), Kind.UNKNOWN);
         proxy.heal();
 
-        guard.advance(resource, next).block(PATIENCE);
+        await(guard.advance(resource, next));
         assertThat(database.highest(resource)).isEqualTo(34);
-        awaitNoneBorrowed();
+        awaitBorrowed(0);
     }
 
     @ParameterizedTest
     @EnumSource
-    void aConnectionLostBeforeTheCommitWroteNothing(Cut cut) { // E9
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession holding = begin("READ COMMITTED");
-        direct.check(holding, resource, first).block(PATIENCE);
-        Mono<Void> cutWhileWaiting = Mono.<Void>fromRunnable(() -> {
-                    database.awaitBlocked("fencing_guard_check", 1);
-                    proxy.cut(cut);
-                })
-                .subscribeOn(Schedulers.boundedElastic());
+    void reportsALossBeforeTheCommitAsTransient(Cut cut) { // E9
+        await(guard.advance(resource, first));
+        GuardSession holding = begin(READ_COMMITTED);
+        await(direct.check(holding, resource, first));
+        Mono<Void> cutWhileWaiting = blocking(() -> {
+            database.awaitBlocked("fencing_guard_check", 1);
+            proxy.cut(cut);
+        });
 
-        Outcome.of(Mono.when(guard.write(resource, first, this::insert), cutWhileWaiting))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.TRANSIENT))
-                .verify(PATIENCE);
-        assertThat(database.number(written())).isZero();
-        awaitNoneBorrowed();
+        assertFails(Mono.when(guard.write(resource, first, this::insert), cutWhileWaiting), Kind.TRANSIENT);
+        assertThat(written()).isZero();
+        awaitBorrowed(0);
     }
 
     @Test
-    void aTerminatedSessionRollsBackAndFreesTheFence() { // E14
+    void aKilledSessionRollsBackAndFreesTheFence() { // E14
         for (int i = 0; i < 8; i++) {
             FencingToken next = Database.token(34 + i);
-            direct.advance(resource, next).block(PATIENCE);
+            await(direct.advance(resource, next));
             Outcome.of(guard.write(
                             resource,
                             next,
                             connection -> insert(connection)
-                                    .then(connection.number("SELECT pg_backend_pid()::bigint"))
-                                    .flatMap(pid -> Mono.fromRunnable(
-                                                    () -> database.execute("SELECT pg_terminate_backend(" + pid + ")"))
-                                            .subscribeOn(Schedulers.boundedElastic()))))
+                                    .then(connection.number(database.sessionId()))
+                                    .flatMap(id -> blocking(() -> database.kill(id)))))
                     // unknown, or known to be closed before the commit was sent
                     .expectErrorSatisfies(e -> assertThat(e)
                             .isInstanceOfSatisfying(
@@ -206,67 +146,13 @@ public abstract class FaultsContract extends GuardContract {
                                     failed -> assertThat(failed.isTransient()).isTrue()))
                     .verify(PATIENCE);
         }
-        direct.advance(resource, Database.token(60)).block(PATIENCE);
-        assertThat(database.number(written())).isZero();
-        awaitNoneBorrowed();
+        await(direct.advance(resource, Database.token(60)));
+        assertThat(written()).isZero();
+        awaitBorrowed(0);
     }
 
     @Test
-    void aConnectionThatTheServerEndsIsNotUsedAgain() { // E14, G7
-        guard = opened(database, proxy.host(), proxy.port(), 1, Map.of());
-        GuardSession holding = begin(direct, "READ COMMITTED");
-        direct.check(holding, resource, first).block(PATIENCE);
-        Mono<Void> advance = start(guard.advance(resource, second));
-        database.awaitBlocked("fencing_guard_advance", 1);
-        // the end is read well after the words before it
-        proxy.drainRepliesSlowly(1024, Duration.ofMillis(500));
-        database.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
-                + " AND application_name = '" + database.schema() + "'");
-
-        Outcome.of(advance)
-                .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                .verify(PATIENCE);
-
-        holding.rollback().block(PATIENCE);
-        guard.advance(resource, second).block(PATIENCE);
-    }
-
-    @Test
-    void aServerThatIsKilledComesBackWithTheFenceThatWasCommitted() { // E14
-        try (PostgresServer own = PostgresServer.start(Map.of("fsync", "on"))) {
-            Database mortal = Database.create(own);
-            GuardSubject onMortal = opened(mortal, Map.of());
-            onMortal.advance(resource, first).block(PATIENCE);
-            onMortal.advance(resource, Database.token(34)).block(PATIENCE);
-            FencingToken last = Database.token(35);
-            onMortal.advance(resource, last).block(PATIENCE);
-
-            // when one of its processes is killed, the server starts over from its log
-            Outcome.of(onMortal.write(
-                            resource,
-                            last,
-                            connection -> insert(connection)
-                                    .then(connection.number("SELECT pg_backend_pid()::bigint"))
-                                    .doOnNext(pid ->
-                                            ProcessHandle.of(pid).orElseThrow().destroyForcibly())))
-                    .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                    .verify(PATIENCE);
-
-            Outcome.of(onMortal.advance(resource, Database.token(34))
-                            .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(20))
-                                    .filter(e -> e instanceof FencingGuardException failed && failed.isTransient())))
-                    .expectErrorSatisfies(e -> assertThat(e)
-                            .isInstanceOfSatisfying(
-                                    StaleTokenException.class,
-                                    stale -> assertThat(stale.highest()).isEqualTo(35)))
-                    .verify(PATIENCE);
-            assertThat(mortal.number(written())).isZero();
-            onMortal.write(resource, last, this::insert).block(PATIENCE);
-        }
-    }
-
-    @Test
-    void aServerThatIsDownIsTold() { // G7
+    void reportsAnUnreachableServer() { // G7
         proxy.refuse();
 
         everyCallIsTransient(guard.with(HASTY));
@@ -274,27 +160,20 @@ public abstract class FaultsContract extends GuardContract {
         everyCallIsTransient(guard.with(HASTY));
     }
 
-    private void everyCallIsTransient(GuardSubject down) {
-        allFail(
-                Flux.just(
-                        down.createSchema(),
-                        down.advance(resource, first),
-                        down.write(resource, first, this::insert),
-                        down.update(resource, first, "DELETE FROM log WHERE false")),
-                e -> assertKind(e, Kind.TRANSIENT));
-    }
-
     @Test
-    void missingTablesAreToldWithWhatToDo() { // E8
-        GuardSubject early = opened(Database.empty(POSTGRES.server()), Map.of());
-        GuardSession open = begin(early, "READ COMMITTED");
+    void namesTheRemedyForAMissingSchema() { // E8
+        D empty = empty();
+        empty.execute("CREATE TABLE log (op int)");
+        GuardSubject early = opened(empty, Map.of());
+        GuardSession open = begin(early, READ_COMMITTED);
 
         allFail(
                 Flux.just(
                         early.advance(resource, first),
                         early.check(open, resource, first),
                         early.write(resource, first, this::insert),
-                        early.update(resource, first, "DELETE FROM pg_class WHERE false")),
+                        early.highestToken(resource),
+                        early.update(resource, first, DELETE_NONE)),
                 e -> {
                     assertKind(e, Kind.PERMANENT);
                     assertThat(e).hasMessageContaining("createSchema()");
@@ -302,79 +181,249 @@ public abstract class FaultsContract extends GuardContract {
     }
 
     @Test
-    void anEmptiedTableRefusesEverybodyUntilTheyAdvance() { // E8
-        Database other = Database.create(POSTGRES.server());
-        GuardSubject onOther = opened(other, Map.of());
-        onOther.advance(resource, first).block(PATIENCE);
-        other.execute("SET session_replication_role = replica; TRUNCATE fencing_guard; RESET session_replication_role");
+    void reportsASilentUpdateAsUnknownAndReplacesItsConnection() { // E9, G7, G10
+        database.execute("INSERT INTO log (resource, seq) VALUES ('" + resource + "', 0)");
+        guard = behind(proxy, 1).with(HASTY.replyTimeout(Duration.ofSeconds(5)));
+        String sum = "SELECT sum(seq) FROM log WHERE resource = '" + resource + "'";
+        long session = sessionOf(guard);
+        await(guard.update(resource, first, addOne(), resource));
+        Mono<Long> silent = guard.update(resource, first, addOne(), resource).cache();
 
-        allFail(
-                Flux.just(
-                        onOther.write(resource, first, this::insert),
-                        onOther.update(resource, first, "DELETE FROM log WHERE false")),
-                e -> {
-                    assertKind(e, Kind.PERMANENT);
-                    assertThat(e).hasMessageContaining("no fence row");
-                });
-        other.execute("DROP TABLE fencing_guard");
-        Outcome.of(onOther.advance(resource, first))
-                .expectErrorSatisfies(e -> assertThat(e).hasMessageContaining("createSchema()"))
-                .verify(PATIENCE);
+        withholdLastReply(proxy, () -> start(silent), () -> database.number(sum) == 2);
+
+        assertFails(silent, Kind.UNKNOWN, "may have been committed");
+        proxy.heal();
+        awaitBorrowed(0);
+        assertThat(sessionOf(guard)).isNotEqualTo(session);
+        await(guard.update(resource, first, DELETE_NONE));
+        assertThat(database.number(sum)).isEqualTo(2);
     }
 
     @Test
-    void aReadOnlyServerAnswersNothing() { // E18
-        GuardSubject readOnly = opened(database, Map.of("default_transaction_read_only", "on"));
-        GuardSession open = begin(readOnly, "READ COMMITTED");
+    void reportsAQueuedCheckAsTransientWhenTheConnectionBreaks() { // E9
+        GuardSession session = begin(READ_COMMITTED);
+        proxy.holdReplies();
+        start(insert(session));
+        Mono<Void> check = start(guard.check(session, resource, first));
 
-        // also to the holder of the highest token, who would pass on the primary
+        proxy.cut(Cut.RESET);
+
+        assertFails(check, Kind.TRANSIENT, "before the commit");
+    }
+
+    /** Returns a write that the guard sends as one statement. */
+    abstract String addOne();
+
+    void everyCallIsTransient(GuardSubject down) {
         allFail(
                 Flux.just(
-                        readOnly.advance(resource, first),
-                        readOnly.write(resource, first, this::insert),
-                        readOnly.update(resource, first, "DELETE FROM log WHERE false")),
-                e -> {
-                    assertKind(e, Kind.TRANSIENT);
-                    assertThat(e).hasMessageContaining("not the primary");
-                });
-        // the guard cannot replace the caller's connection, and leaves it open
-        allFail(Flux.just(readOnly.check(open, resource, first)), e -> assertKind(e, Kind.PERMANENT));
-        open.run("ROLLBACK").block(PATIENCE);
+                        down.createSchema(),
+                        down.advance(resource, first),
+                        down.write(resource, first, this::insert),
+                        down.update(resource, first, DELETE_NONE)),
+                e -> assertKind(e, Kind.TRANSIENT));
     }
 
-    @Test
-    void aTransactionThatTheWorkMakesReadOnlyIsNoFailover() { // G10
-        GuardSubject single = opened(database, proxy.host(), proxy.port(), 1, Map.of());
+    /** Adds the tests of PostgreSQL. */
+    public abstract static class OnPostgres extends FaultsContract<Database> {
 
-        Outcome.of(single.write(
-                        resource,
-                        first,
-                        it -> it.run("SET TRANSACTION READ ONLY").then(insert(it))))
-                .expectErrorSatisfies(e -> assertState(e, "25006"))
-                .verify(PATIENCE);
+        protected OnPostgres(GuardPair<Database> pair) {
+            super(pair);
+        }
 
-        single.write(resource, first, this::insert).block(PATIENCE);
-        assertThat(proxy.accepted()).isEqualTo(closesAfterFailedWork() ? 2 : 1);
+        @Override
+        String addOne() {
+            return "INSERT INTO log (resource, seq) VALUES ($1, 1)";
+        }
+
+        @Test
+        void aWriteSendsItsBeginAndItsCheckTogether() { // E5
+            guard = behind(proxy, 1);
+            // some drivers prepare a statement in a round trip of its own, the first time
+            await(guard.write(resource, first, connection -> insert(connection, "before")));
+            proxy.holdReplies();
+
+            Mono<Void> write = start(guard.write(resource, first, connection -> insert(connection, "after")));
+            database.await(
+                    "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'"
+                            + " AND query LIKE '%fencing_guard_check%' AND application_name = '" + database.schema()
+                            + "'",
+                    1);
+            proxy.releaseReplies();
+
+            // then the statement, and the commit: three round trips
+            await(write);
+            assertThat(written()).isEqualTo(2);
+        }
+
+        @Test
+        void aConnectionThatTheServerEndsIsNotUsedAgain() { // E14, G7
+            guard = behind(proxy, 1);
+            GuardSession holding = begin(direct, READ_COMMITTED);
+            await(direct.check(holding, resource, first));
+            Mono<Void> advance = start(guard.advance(resource, second));
+            database.awaitBlocked("fencing_guard_advance", 1);
+            // the end is read well after the words before it
+            proxy.drainRepliesSlowly(1024, Duration.ofMillis(500));
+            database.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
+                    + " AND application_name = '" + database.schema() + "'");
+
+            assertFails(advance, Kind.UNKNOWN);
+
+            await(holding.rollback());
+            await(guard.advance(resource, second));
+        }
+
+        @Test
+        void aServerThatIsKilledComesBackWithTheFenceThatWasCommitted() { // E14
+            try (PostgresServer own = PostgresServer.start(Map.of("fsync", "on"))) {
+                Database mortal = Database.create(own);
+                GuardSubject onMortal = opened(mortal, Map.of());
+                await(onMortal.advance(resource, first));
+                await(onMortal.advance(resource, Database.token(34)));
+                FencingToken last = Database.token(35);
+                await(onMortal.advance(resource, last));
+
+                // when one of its processes is killed, the server starts over from its log
+                assertFails(
+                        onMortal.write(
+                                resource,
+                                last,
+                                connection -> insert(connection)
+                                        .then(connection.number("SELECT pg_backend_pid()::bigint"))
+                                        .doOnNext(pid -> ProcessHandle.of(pid)
+                                                .orElseThrow()
+                                                .destroyForcibly())),
+                        Kind.UNKNOWN);
+
+                assertThat(failure(onMortal.advance(resource, Database.token(34))
+                                .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(20))
+                                        .filter(e ->
+                                                e instanceof FencingGuardException failed && failed.isTransient()))))
+                        .isInstanceOfSatisfying(
+                                StaleTokenException.class,
+                                stale -> assertThat(stale.highest()).isEqualTo(35));
+                assertThat(mortal.number(countWritten())).isZero();
+                await(onMortal.write(resource, last, this::insert));
+            }
+        }
+
+        @Test
+        void anEmptiedTableRefusesEverybodyUntilTheyAdvance() { // E8
+            Database other = Database.create(database.server());
+            GuardSubject onOther = opened(other, Map.of());
+            await(onOther.advance(resource, first));
+            other.execute(
+                    "SET session_replication_role = replica; TRUNCATE fencing_guard; RESET session_replication_role");
+
+            allFail(
+                    Flux.just(
+                            onOther.write(resource, first, this::insert), onOther.update(resource, first, DELETE_NONE)),
+                    e -> {
+                        assertKind(e, Kind.PERMANENT);
+                        assertThat(e).hasMessageContaining("no fence row");
+                    });
+            other.execute("DROP TABLE fencing_guard");
+            assertThat(failure(onOther.advance(resource, first))).hasMessageContaining("createSchema()");
+        }
+
+        @Test
+        void aReadOnlyServerAnswersNothing() { // E18
+            GuardSubject readOnly = opened(database, Map.of("default_transaction_read_only", "on"));
+            GuardSession open = begin(readOnly, READ_COMMITTED);
+
+            // also to the holder of the highest token, who would pass on the primary
+            allFail(
+                    Flux.just(
+                            readOnly.advance(resource, first),
+                            readOnly.write(resource, first, this::insert),
+                            readOnly.update(resource, first, DELETE_NONE)),
+                    e -> {
+                        assertKind(e, Kind.TRANSIENT);
+                        assertThat(e).hasMessageContaining("not the primary");
+                    });
+            // the guard cannot replace the caller's connection, and leaves it open
+            allFail(Flux.just(readOnly.check(open, resource, first)), e -> assertKind(e, Kind.PERMANENT));
+            await(open.run("ROLLBACK"));
+        }
+
+        @Test
+        void aTransactionThatTheWorkMakesReadOnlyIsNoFailover() { // G10
+            GuardSubject single = behind(proxy, 1);
+
+            assertState(
+                    failure(single.write(
+                            resource,
+                            first,
+                            it -> it.run("SET TRANSACTION READ ONLY").then(insert(it)))),
+                    "25006");
+
+            await(single.write(resource, first, this::insert));
+            assertThat(proxy.accepted()).isEqualTo(closesAfterFailedWork() ? 2 : 1);
+        }
+
+        /** Tells whether the guard cannot cancel failed work, and therefore closes its connection. */
+        protected boolean closesAfterFailedWork() {
+            return false;
+        }
     }
 
-    /** Tells whether the guard cannot cancel failed work, and therefore closes its connection. */
-    protected boolean closesAfterFailedWork() {
-        return false;
-    }
+    /** Adds the tests of MySQL and MariaDB. */
+    public abstract static class OnMySql extends FaultsContract<MySqlGuardDatabase> {
 
-    private GuardSubject over(TcpProxy way) {
-        return opened(database, way.host(), way.port(), 2, Map.of());
-    }
+        protected OnMySql(GuardPair<MySqlGuardDatabase> pair) {
+            super(pair);
+        }
 
-    private Mono<Void> insert(GuardSession connection) {
-        return insert(connection, "once");
-    }
+        @Override
+        String addOne() {
+            return "UPDATE log SET seq = seq + 1 WHERE resource = $1";
+        }
 
-    private Mono<Void> insert(GuardSession connection, String op) {
-        return connection.run("INSERT INTO log (resource, token, op) VALUES ('" + resource + "', 33, '" + op + "')");
-    }
+        @Test
+        void reportsADeadlockAsTransientAndCommitsNoWorkThatIgnoresOne() { // E4, E5
+            database.user()
+                    .execute(
+                            "CREATE TABLE rival (id INT PRIMARY KEY, quantity INT)",
+                            "INSERT INTO rival (id) VALUES (1), (2), (3), (4), (5), (6), (7), (8)");
+            String blocked = "UPDATE IGNORE rival SET quantity = 2 WHERE id = 1";
 
-    private String written() {
-        return "SELECT count(*) FROM log WHERE resource = '" + resource + "'";
+            assertFails(deadlocked(direct.update(resource, first, blocked)), Kind.TRANSIENT, "Deadlock");
+            assertFails(
+                    deadlocked(direct.write(
+                            resource,
+                            first,
+                            it -> it.run(blocked).onErrorComplete().then(insert(it)))),
+                    Kind.PERMANENT,
+                    "ended the transaction");
+            assertThat(written()).isZero();
+        }
+
+        @ParameterizedTest
+        @ValueSource(ints = {1037, 1038, 1041, 1114})
+        void replacesTheConnectionAfterALackOfMemoryOrSpace(int number) { // E9, G10
+            MySqlGuardDatabase there = empty();
+            GuardSubject starved = single(there);
+            await(starved.createSchema().then(starved.advance(resource, first)));
+            long session = sessionOf(starved);
+            there.root()
+                    .execute("CREATE TRIGGER failing BEFORE UPDATE ON fencing_guard FOR EACH ROW"
+                            + " SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = " + number);
+
+            assertFails(starved.advance(resource, second), Kind.UNKNOWN, "out of memory or space");
+            assertThat(sessionOf(starved)).isNotEqualTo(session);
+            assertFails(starved.write(resource, first, this::insert), Kind.TRANSIENT, "out of memory or space");
+        }
+
+        private Mono<?> deadlocked(Mono<?> call) {
+            // the server spares the transaction that has written more
+            GuardSession rival = begin(direct, READ_COMMITTED);
+            await(rival.run("UPDATE rival SET quantity = 1"));
+            Mono<?> victim = start(call);
+            database.awaitBlocked("UPDATE IGNORE", 1);
+            await(rival.run("SELECT token FROM fencing_guard WHERE resource = '" + resource + "' FOR UPDATE")
+                    .then(rival.rollback()));
+            return victim;
+        }
     }
 }

@@ -3,8 +3,8 @@ package io.reactivelock.fencing.r2dbc;
 import org.junit.jupiter.api.Tag;
 
 @Tag("long")
-class FaultsTest extends FaultsContract {
+class FaultsTest extends FaultsContract.OnPostgres {
     FaultsTest() {
-        super(R2dbcSubject::open);
+        super(R2dbcSubject.onPostgres());
     }
 }

@@ -4,13 +4,10 @@ import static io.reactivelock.fencing.FencingGuard.NOBODY;
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static io.reactivelock.fencing.r2dbc.Database.token;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.PostgresFence;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
@@ -20,46 +17,46 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The scenarios of {@code fenceOff} and {@code highestToken}, for every driver. */
-public abstract class FenceOffContract extends GuardContract {
+/** The calls of operators: {@code fenceOff} and {@code highestToken}. */
+public abstract class FenceOffContract<D extends GuardDatabase> extends GuardContract<D> {
     private static final String INSERT = "INSERT INTO log (resource) VALUES ($1)";
     private static final String FENCE_OFF = "UPDATE fencing_guard SET token";
 
-    protected FenceOffContract(GuardSubject.Driver driver) {
-        super(driver);
+    protected FenceOffContract(GuardPair<D> pair) {
+        super(pair);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {33, 40})
     @DisplayName("O4: no call accepts a token up to the value, and every call accepts the successor")
     void rejectsTokensOnEveryPath(long upTo) {
-        guard.advance(resource, first).block(PATIENCE);
+        await(guard.advance(resource, first));
         GuardSession session = connect(guard);
 
-        assertThat(guard.fenceOff(resource, upTo).block(PATIENCE)).isTrue();
+        assertThat(await(guard.fenceOff(resource, upTo))).isTrue();
 
-        assertThat(guard.highestToken(resource).block(PATIENCE)).isEqualTo(new FencingToken(upTo, NOBODY));
+        assertThat(await(guard.highestToken(resource))).isEqualTo(new FencingToken(upTo, NOBODY));
         for (FencingToken late :
                 List.of(first, new FencingToken(upTo, first.holder()), new FencingToken(upTo, NOBODY))) {
             allFail(
                     everyPath(session, late),
                     e -> assertThat(stale(e).highest()).isEqualTo(upTo));
         }
-        assertThat(advancesWithGrant(new FencingToken(upTo, first.holder()))).isFalse();
+
         assertThat(written()).isZero();
         FencingToken successor = token(upTo + 1);
-        assertThat(advancesWithGrant(successor)).isTrue();
+
         Flux.concat(everyPath(session, successor).map(Mono::then)).blockLast(PATIENCE);
         assertThat(written()).isEqualTo(3);
     }
 
     @Test
-    void aTokenWithAZeroHolderWorksUntilItIsFencedOff() {
+    void acceptsAZeroHolderUntilItIsFencedOff() {
         FencingToken external = new FencingToken(33, NOBODY);
         GuardSession session = connect(guard);
         Flux.concat(everyPath(session, external).map(Mono::then)).blockLast(PATIENCE);
 
-        guard.fenceOff(resource, 33).block(PATIENCE);
+        await(guard.fenceOff(resource, 33));
 
         allFail(everyPath(session, external), GuardContract::stale);
     }
@@ -67,7 +64,7 @@ public abstract class FenceOffContract extends GuardContract {
     @Test
     @DisplayName("O4: a resource without a fence stays without one")
     void insertsNoFence() {
-        assertThat(guard.fenceOff(resource, 33).block(PATIENCE)).isFalse();
+        assertThat(await(guard.fenceOff(resource, 33))).isFalse();
 
         assertThat(guard.highestToken(resource).blockOptional(PATIENCE)).isEmpty();
         assertThat(database.highest(resource)).isZero();
@@ -75,112 +72,151 @@ public abstract class FenceOffContract extends GuardContract {
 
     @Test
     void keepsAHigherFenceAndItsHolder() {
-        guard.advance(resource, second).block(PATIENCE);
+        await(guard.advance(resource, second));
 
-        assertThat(guard.fenceOff(resource, 33).block(PATIENCE)).isTrue();
+        assertThat(await(guard.fenceOff(resource, 33))).isTrue();
 
-        assertThat(guard.highestToken(resource).block(PATIENCE)).isEqualTo(second);
-        assertThat(guard.update(resource, second, INSERT, resource).block(PATIENCE))
-                .isEqualTo(1);
+        assertThat(await(guard.highestToken(resource))).isEqualTo(second);
+        assertThat(await(guard.update(resource, second, INSERT, resource))).isEqualTo(1);
     }
 
     @Test
     void waitsForTheCommitOfAGuardedTransaction() {
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        guard.check(open, resource, first).then(open.run(INSERT, resource)).block(PATIENCE);
+        await(guard.advance(resource, first));
+        GuardSession open = begin(READ_COMMITTED);
+        await(guard.check(open, resource, first).then(insert(open)));
 
-        Mono<Boolean> fenced = start(patient().fenceOff(resource, 33));
+        Mono<Boolean> fenced = start(guard.with(PATIENT).fenceOff(resource, 33));
         database.awaitBlocked(FENCE_OFF, 1);
-        assertThat(guard.highestToken(resource).block(PATIENCE)).isEqualTo(first);
-        open.commit().block(PATIENCE);
+        assertThat(await(guard.highestToken(resource))).isEqualTo(first);
+        await(open.commit());
 
-        assertThat(fenced.block(PATIENCE)).isTrue();
+        assertThat(await(fenced)).isTrue();
         assertThat(written()).isEqualTo(1);
     }
 
     @Test
     void keepsAFenceThatRisesDuringTheWait() {
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        guard.check(open, resource, second).block(PATIENCE);
+        await(guard.advance(resource, first));
+        GuardSession open = checked(resource, second);
 
-        Mono<Boolean> fenced = start(patient().fenceOff(resource, 33));
+        Mono<Boolean> fenced = start(guard.with(PATIENT).fenceOff(resource, 33));
         database.awaitBlocked(FENCE_OFF, 1);
-        open.commit().block(PATIENCE);
+        await(open.commit());
 
-        assertThat(fenced.block(PATIENCE)).isTrue();
-        assertThat(guard.highestToken(resource).block(PATIENCE)).isEqualTo(second);
+        assertThat(await(fenced)).isTrue();
+        assertThat(await(guard.highestToken(resource))).isEqualTo(second);
     }
 
     @Test
-    void namesTheBlockingSessionAtTheLockTimeout() {
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession open = begin("READ COMMITTED");
-        guard.check(open, resource, first).block(PATIENCE);
-        Long pid = open.number("SELECT pg_catalog.pg_backend_pid()::pg_catalog.int8")
-                .block(PATIENCE);
-        GuardSubject hasty = guard.with(FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(50)));
-
-        allFail(Flux.just(hasty.fenceOff(resource, 33)), e -> {
-            assertKind(e, Kind.TRANSIENT);
-            assertThat(e).hasMessageContainingAll(resource, "pid " + pid + ",", database.schema());
-        });
-
-        open.rollback().block(PATIENCE);
-        assertThat(guard.highestToken(resource).block(PATIENCE)).isEqualTo(first);
-    }
-
-    @Test
-    void rejectsTheFloorAndValuesOutOfRange() {
-        guard.advance(resource, first).block(PATIENCE);
-
+    void rejectsBadArgumentsAtCallTime() {
         for (long upTo : new long[] {0, -1, PostgresFence.MAX_TOKEN + 1}) {
-            assertThatIllegalArgumentException()
-                    .isThrownBy(() -> guard.fenceOff(resource, upTo).block(PATIENCE))
-                    .withMessageContaining("upTo must be 1 to");
+            assertRejected(() -> guard.fenceOff(resource, upTo), "upTo must be 1 to");
         }
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> guard.fenceOff("", 1).block(PATIENCE));
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> guard.highestToken("").block(PATIENCE));
+        assertRejected(() -> guard.fenceOff("", 1), "resource");
+        assertRejected(() -> guard.highestToken(""), "resource");
     }
 
-    private GuardSubject patient() {
-        return guard.with(FencingGuardOptions.defaults()
-                .replyTimeout(PATIENCE.multipliedBy(2))
-                .lockTimeout(PATIENCE));
-    }
-
-    private Flux<Mono<?>> everyPath(GuardSession session, FencingToken token) {
+    Flux<Mono<?>> everyPath(GuardSession session, FencingToken token) {
         return Flux.just(
                 guard.advance(resource, token),
                 guard.advance(Map.of(resource, token)),
                 guard.advance(Map.of(resource, token, resource + ":later", token)),
                 inTransaction(session, guard.check(session, resource, token)),
                 inTransaction(session, guard.check(session, Map.of(resource, token))),
-                guard.write(resource, token, it -> it.run(INSERT, resource)),
-                guard.writeOnce(resource, token, "once", it -> it.run(INSERT, resource)),
+                guard.write(resource, token, this::insert),
+                guard.writeOnce(resource, token, "once", this::insert),
                 guard.update(resource, token, INSERT, resource),
-                guard.update(
-                        resource, token, "UPDATE log SET seq = 1 WHERE resource OPERATOR(pg_catalog.=) $1", resource),
-                guard.update(resource, token, "DELETE FROM log WHERE false"));
+                guard.update(resource, token, "UPDATE log SET seq = 1 WHERE resource = $1", resource),
+                guard.update(resource, token, DELETE_NONE));
     }
 
-    private static Mono<Void> inTransaction(GuardSession session, Mono<Void> check) {
+    static Mono<Void> inTransaction(GuardSession session, Mono<Void> check) {
         return session.begin()
                 .then(check)
                 .onErrorResume(e -> session.rollback().then(Mono.error(e)))
                 .then(session.commit());
     }
 
-    /** Calls the function with which the PostgreSQL lock backend advances a fence. */
-    private boolean advancesWithGrant(FencingToken token) {
-        String call = "SELECT fencing_guard_try_advance('%s', %d, '%s')::int::bigint";
-        return database.number(call.formatted(resource, token.value(), token.holder())) == 1;
-    }
+    /** Adds the tests of PostgreSQL. */
+    public abstract static class OnPostgres extends FenceOffContract<Database> {
 
-    private long written() {
-        return database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'");
+        protected OnPostgres(GuardPair<Database> pair) {
+            super(pair);
+        }
+
+        @ParameterizedTest
+        @ValueSource(longs = {33, 40})
+        void aGrantAdvancesOnlyAboveTheValue(long upTo) { // O4
+            await(guard.advance(resource, first).then(guard.fenceOff(resource, upTo)));
+            FencingToken successor = token(upTo + 1);
+
+            assertThat(advancesWithGrant(new FencingToken(upTo, first.holder())))
+                    .isFalse();
+            assertThat(advancesWithGrant(successor)).isTrue();
+            assertThat(await(guard.highestToken(resource))).isEqualTo(successor);
+        }
+
+        /** Sends the text that psql makes of its variables: each is a quoted literal without a type. */
+        @Test
+        void aScriptWritesToAnEnforcedTableUntilItIsFencedOff() {
+            database.execute("CREATE TABLE report (name text)");
+            await(guard.enforce("report", "name").then(guard.advance(resource, first)));
+            await(script(first));
+
+            await(guard.fenceOff(resource, 33));
+
+            allFail(Flux.just(script(first)), e -> assertState(e, "FG001"));
+            allFail(Flux.just(connect(guard).run(report())), e -> assertState(e, "FG005"));
+            await(script(second));
+            assertThat(database.number("SELECT count(*) FROM report")).isEqualTo(2);
+        }
+
+        @Test
+        void aDeletedFenceStillRejectsItsTokens() {
+            Database own = Database.create(database.server());
+            GuardSubject cleaned = opened(own, Map.of());
+            await(cleaned.advance(resource, first).then(cleaned.fenceOff(resource, 40)));
+
+            own.execute("DELETE FROM fencing_guard WHERE resource <> ''");
+
+            allFail(Flux.just(cleaned.advance(resource, Database.token(40))), GuardContract::stale);
+            await(cleaned.advance(resource, Database.token(41)));
+        }
+
+        private Mono<Void> script(FencingToken token) {
+            GuardSession session = connect(guard);
+            String check = "SELECT fencing_guard_check('%s', '%d', '%s', 5000, 30000)";
+            return session.run("BEGIN")
+                    .then(session.run(check.formatted(resource, token.value(), token.holder())))
+                    .then(session.run(report()))
+                    .then(session.run("COMMIT"));
+        }
+
+        private String report() {
+            return "INSERT INTO report VALUES ('" + resource + "')";
+        }
+
+        @Test
+        void namesTheBlockingSessionAtTheLockTimeout() {
+            await(guard.advance(resource, first));
+            GuardSession open = checked(resource, first);
+            Long pid = await(open.number("SELECT pg_catalog.pg_backend_pid()::pg_catalog.int8"));
+            GuardSubject hasty = guard.with(SHORT_WAIT);
+
+            allFail(Flux.just(hasty.fenceOff(resource, 33)), e -> {
+                assertKind(e, Kind.TRANSIENT);
+                assertThat(e).hasMessageContainingAll(resource, "pid " + pid + ",", database.schema());
+            });
+
+            await(open.rollback());
+            assertThat(await(guard.highestToken(resource))).isEqualTo(first);
+        }
+
+        /** Calls the function with which the PostgreSQL lock backend advances a fence. */
+        private boolean advancesWithGrant(FencingToken token) {
+            String call = "SELECT fencing_guard_try_advance('%s', %d, '%s')::int::bigint";
+            return database.number(call.formatted(resource, token.value(), token.holder())) == 1;
+        }
     }
 }

@@ -6,13 +6,16 @@ import io.r2dbc.spi.ConnectionFactoryMetadata;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
-/** Connections with one setting of the session. */
-public record Fixed(ConnectionFactory factory, String setting, String value) implements ConnectionFactory {
+/** Connections that each start with one statement. */
+public record Fixed(ConnectionFactory factory, String sql) implements ConnectionFactory {
+    /** Sets a variable of PostgreSQL. */
+    public Fixed(ConnectionFactory factory, String setting, String value) {
+        this(factory, "SELECT set_config('" + setting + "', '" + value + "', false)");
+    }
+
     @Override
     public Publisher<? extends Connection> create() {
-        return Mono.from(factory.create())
-                .delayUntil(connection ->
-                        Database.run(connection, "SELECT set_config('" + setting + "', '" + value + "', false)"));
+        return Mono.from(factory.create()).delayUntil(connection -> Database.run(connection, sql));
     }
 
     @Override

@@ -7,148 +7,261 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.testservers.PostgresExtension;
+import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Signal;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Schedulers;
 
-/** What the scenarios for a guard over any driver share: a database, a guard, and sessions that end with the test and leave nothing open. */
-public abstract class GuardContract {
-    protected static final String SERIALISATION_FAILURE = "40001";
-    protected static final String UNIQUE_VIOLATION = "23505";
-    private static final int CONNECTIONS = 8;
-
-    @RegisterExtension
-    protected static final PostgresExtension POSTGRES = new PostgresExtension();
-
-    private static @Nullable Database shared;
-
-    private final GuardSubject.Driver driver;
+/**
+ * The base of the contracts: a database, a guard, and sessions that end with the test and leave nothing open.
+ *
+ * <p>The tests of a contract run on every pair of driver and database. Its subclasses {@code OnPostgres} and {@code
+ * OnMySql} add the tests of one database, which run with every driver.
+ */
+public abstract class GuardContract<D extends GuardDatabase> {
+    static final String SERIALISATION_FAILURE = "40001";
+    static final String READ_COMMITTED = "READ COMMITTED";
+    static final String DELETE_NONE = "DELETE FROM log WHERE false";
+    static final FencingGuardOptions SHORT_WAIT = FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(50));
+    static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .replyTimeout(PATIENCE.multipliedBy(2))
+            .lockTimeout(PATIENCE)
+            .idleInTransactionTimeout(PATIENCE);
 
     protected final String resource = Database.resource();
     protected final FencingToken first = Database.token(33);
     protected final FencingToken second = Database.token(34);
-    protected final Database database = database();
-    protected GuardSubject guard;
+    protected final D database;
+
+    private final GuardSubject.Driver<D> driver;
     private final List<GuardSubject> subjects = new ArrayList<>();
-    private final List<GuardSession> sessions = new ArrayList<>();
+    private final List<GuardSession> sessions = new CopyOnWriteArrayList<>();
+    private final List<TcpProxy> proxies = new ArrayList<>();
 
-    protected GuardContract(GuardSubject.Driver driver) {
-        this.driver = driver;
-    }
+    protected GuardSubject guard;
 
-    private static synchronized Database database() {
-        if (shared == null) {
-            shared = Database.create(POSTGRES.server());
-        }
-        return shared;
-    }
-
-    @BeforeEach
-    void openGuard() {
-        guard = opened(database, Map.of());
+    protected GuardContract(GuardPair<D> pair) {
+        this.database = pair.database();
+        this.driver = pair.driver();
+        this.guard = opened(database, Map.of());
     }
 
     @AfterEach
-    void closeSessions() {
-        // some were cut off, and some are closed already
-        Flux.fromIterable(sessions)
-                .concatMap(session -> session.close().onErrorComplete())
-                .then()
-                .block(PATIENCE);
-        Flux.fromIterable(subjects)
-                .concatMap(subject -> subject.close().onErrorComplete())
-                .then()
-                .block(PATIENCE);
-        // G7, C5
-        database.await(
-                "SELECT count(*) FROM pg_stat_activity WHERE application_name = '" + database.schema()
-                        + "' AND state <> 'idle' AND pid <> pg_backend_pid()",
-                0);
+    void leavesNothingBehind() { // G7, C5
+        try {
+            if (database instanceof MySqlGuardDatabase) {
+                GuardSession last = Objects.requireNonNull(await(subjects.get(0).borrow()));
+                sessions.add(last);
+                MySqlGuardDatabase.assertUnchanged(last);
+            }
+        } finally {
+            proxies.forEach(TcpProxy::close);
+            // some were cut off, and some are closed already
+            sessions.forEach(session -> await(session.close().onErrorComplete()));
+            subjects.forEach(subject -> await(subject.close().onErrorComplete()));
+        }
+        database.awaitIdle();
     }
 
-    protected final GuardSubject opened(Database other, Map<String, String> settings) {
-        return opened(other, other.server().host(), other.server().port(), CONNECTIONS, settings);
+    protected final GuardSubject opened(D other, Map<String, String> settings) {
+        return opened(other, other.host(), other.port(), 8, settings);
     }
 
-    protected final GuardSubject opened(
-            Database other, String host, int port, int connections, Map<String, String> settings) {
+    protected final GuardSubject opened(D other, String host, int port, int connections, Map<String, String> settings) {
         GuardSubject subject = driver.open(other, host, port, connections, settings);
         subjects.add(subject);
         return subject;
     }
 
-    /** The guard on connections of an isolation level. */
-    protected final GuardSubject at(String isolation) {
-        return opened(database, Map.of("default_transaction_isolation", isolation));
+    /** Returns a guard with one connection, so that each call gets the session of the last. */
+    protected final GuardSubject single(D other) {
+        return opened(other, other.host(), other.port(), 1, Map.of());
     }
 
-    protected final GuardSession connect(GuardSubject subject) {
+    @SuppressWarnings("unchecked") // each database returns its own type
+    final D empty() {
+        return (D) database.empty();
+    }
+
+    /** Returns a guard whose user may create triggers. */
+    @SuppressWarnings("unchecked") // each database returns its own type
+    final GuardSubject owner() {
+        return database.owner() == database ? guard : opened((D) database.owner(), Map.of());
+    }
+
+    final GuardSubject behind(TcpProxy proxy, int connections) {
+        return opened(database, proxy.host(), proxy.port(), connections, Map.of());
+    }
+
+    final TcpProxy proxy() {
+        TcpProxy proxy = TcpProxy.to(database.host(), database.port());
+        proxies.add(proxy);
+        return proxy;
+    }
+
+    final GuardSubject at(String isolation) {
+        return opened(database, Map.of(GuardDatabase.ISOLATION, isolation));
+    }
+
+    final GuardSession connect(GuardSubject subject) {
         GuardSession session = subject.connect();
         sessions.add(session);
         return session;
     }
 
-    protected final GuardSession begin(String isolation) {
+    final GuardSession begin(String isolation) {
         return begin(guard, isolation);
     }
 
-    protected final GuardSession begin(GuardSubject subject, String isolation) {
+    final GuardSession begin(GuardSubject subject, String isolation) {
         GuardSession session = connect(subject);
-        session.begin().block(PATIENCE);
-        session.run("SET TRANSACTION ISOLATION LEVEL " + isolation).block(PATIENCE);
+        await(database.begin(session, isolation));
         return session;
     }
 
-    protected static <T> Mono<T> start(Mono<T> mono) {
+    /** Returns an open transaction that has passed the check. */
+    final GuardSession checked(String name, FencingToken token) {
+        GuardSession session = begin(READ_COMMITTED);
+        await(guard.check(session, name, token));
+        return session;
+    }
+
+    /** Starts a call whose work has inserted a row, and stays open until the sink ends. */
+    final Mono<String> open(Function<Function<GuardSession, Mono<String>>, Mono<String>> call, Sinks.Empty<Void> end) {
+        Sinks.Empty<Void> inserted = Sinks.empty();
+        Mono<String> result = start(call.apply(session -> insert(session)
+                .doOnSuccess(done -> inserted.tryEmitEmpty())
+                .then(end.asMono())
+                .thenReturn("done")));
+        await(Mono.firstWithSignal(inserted.asMono(), result.then()));
+        return result;
+    }
+
+    protected static <T> Mono<T> borrowing(GuardSubject subject, Function<GuardSession, Mono<T>> work) {
+        return Mono.usingWhen(subject.borrow(), work, GuardSession::close);
+    }
+
+    final long sessionOf(GuardSubject single) {
+        return borrowing(single, session -> session.number(database.sessionId()))
+                .blockOptional(PATIENCE)
+                .orElseThrow();
+    }
+
+    /** Inserts a row that {@link #written} counts. */
+    protected final Mono<Void> insert(GuardSession session) {
+        return session.run("INSERT INTO log (resource) VALUES ('" + resource + "')");
+    }
+
+    /** Inserts a row that a second insert with the same name collides with. */
+    final Mono<Void> insert(GuardSession session, String op) {
+        return session.run("INSERT INTO log (resource, token, op) VALUES ('" + resource + "', 33, '" + op + "')");
+    }
+
+    final String countWritten() {
+        return "SELECT count(*) FROM log WHERE resource = '" + resource + "'";
+    }
+
+    protected final long written() {
+        return database.number(countWritten());
+    }
+
+    protected static <T> @Nullable T await(Mono<T> call) {
+        return call.block(PATIENCE);
+    }
+
+    static <T> Mono<T> start(Mono<T> mono) {
         Mono<T> started = mono.cache();
         started.subscribe(value -> {}, failed -> {});
         return started;
     }
 
-    /** Every call must end in an error like this. */
-    protected static void allFail(Flux<? extends Mono<?>> calls, Consumer<Throwable> like) {
-        calls.concatMap(call -> call.then(Mono.<Void>error(new AssertionError("passed")))
-                        .onErrorResume(e -> Mono.fromRunnable(() -> like.accept(e))))
-                .then()
-                .block(PATIENCE);
+    /** Runs a blocking step away from the driver's threads. */
+    static Mono<Void> blocking(Runnable step) {
+        return Mono.<Void>fromRunnable(step).subscribeOn(Schedulers.boundedElastic());
     }
 
-    protected final void awaitNoneBorrowed() {
-        awaitBorrowed(0);
+    /** Passes one round trip after the other until a call has had its effect, and holds back the reply to that one. */
+    final void withholdLastReply(TcpProxy proxy, Runnable start, BooleanSupplier hasEffect) {
+        Runnable next = start;
+        do {
+            proxy.holdRequests();
+            long requested = proxy.requestBytes();
+            next.run();
+            await(proxy.whenRequestBytes(requested + 1));
+            long replied = proxy.replyBytes();
+            proxy.holdReplies();
+            proxy.releaseRequests();
+            await(proxy.whenReplyBytes(replied + 1));
+            database.awaitNoStatement();
+            next = proxy::releaseReplies;
+        } while (!hasEffect.getAsBoolean());
     }
 
-    protected final void awaitBorrowed(int connections) {
-        Mono.fromSupplier(() -> guard.borrowed())
+    final void awaitBorrowed(int connections) {
+        await(Mono.fromSupplier(() -> guard.borrowed())
                 .filter(size -> size == connections)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
-                .block(PATIENCE);
+                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5))));
     }
 
-    protected final void assertState(Throwable error, String state) {
-        assertThat(error).isNotInstanceOf(FencingException.class);
-        assertThat(guard.sqlState(error)).isEqualTo(state);
+    /** Returns the error of a call, which must fail without a value. */
+    static Throwable failure(Mono<?> call) {
+        Signal<?> signal = call.materialize().blockOptional(PATIENCE).orElseThrow();
+        assertThat(signal.isOnError())
+                .describedAs("an error, but was %s", signal)
+                .isTrue();
+        return Objects.requireNonNull(signal.getThrowable());
     }
 
-    protected static void assertKind(Throwable error, Kind kind) {
+    static void allFail(Flux<? extends Mono<?>> calls, Consumer<Throwable> like) {
+        calls.toIterable().forEach(call -> like.accept(failure(call)));
+    }
+
+    protected static void assertFails(Mono<?> call, Kind kind, String... message) {
+        assertKind(failure(call), kind, message);
+    }
+
+    static void assertKind(Throwable error, Kind kind, String... message) {
         assertThat(error)
                 .isInstanceOfSatisfying(
                         FencingGuardException.class,
                         e -> assertThat(e.kind()).describedAs(e.getMessage()).isEqualTo(kind));
+        List.of(message).forEach(assertThat(error)::hasMessageContaining);
     }
 
-    protected static StaleTokenException stale(Throwable error) {
+    static void assertStale(Mono<?> call, long highest) {
+        assertThat(stale(failure(call)).highest()).isEqualTo(highest);
+    }
+
+    static StaleTokenException stale(Throwable error) {
         assertThat(error).isInstanceOf(StaleTokenException.class);
-        return (StaleTokenException) Objects.requireNonNull(error);
+        return (StaleTokenException) error;
+    }
+
+    final void assertState(Throwable error, String state) {
+        assertThat(error).isNotInstanceOf(FencingException.class);
+        assertThat(guard.sqlState(error)).describedAs("%s", error).isEqualTo(state);
+    }
+
+    /** Asserts that a method throws at call time, with the rule in the message. */
+    final void assertRejected(Supplier<?> call, String rule) {
+        assertThat(guard.thrownBy(call))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(rule);
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
@@ -18,40 +17,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-public abstract class GuardObserverContract extends GuardContract {
-    private final List<String> events = new CopyOnWriteArrayList<>();
-    private final ForgetfulBackend backend = new ForgetfulBackend(true);
-    private final LockClient locks = LockClient.create(backend);
-    private final FencingGuardOptions observed = FencingGuardOptions.defaults().observer(new Recorder());
-    private GuardSubject seen;
+/** The events of the guard. */
+public abstract class GuardObserverContract<D extends GuardDatabase> extends GuardContract<D> {
+    final List<String> events = new CopyOnWriteArrayList<>();
+    final ForgetfulBackend backend = new ForgetfulBackend(true);
+    final LockClient locks = LockClient.create(backend);
+    final FencingGuardOptions observed = FencingGuardOptions.defaults().observer(new Recorder());
+    final GuardSubject seen = guard.with(observed);
 
-    protected GuardObserverContract(GuardSubject.Driver driver) {
-        super(driver);
-    }
-
-    @BeforeEach
-    void observe() {
-        seen = guard.with(observed);
+    protected GuardObserverContract(GuardPair<D> pair) {
+        super(pair);
     }
 
     @AfterEach
     void close() {
-        locks.close().block(PATIENCE);
+        await(locks.close());
     }
 
     @Test
-    void hearsOfAdvancesAndOfRefusalsWithBothTokens() { // E1
-        seen.advance(resource, second).block(PATIENCE);
-        fails(seen.advance(resource, first));
-        fails(seen.write(resource, first, session -> Mono.empty()));
-        fails(seen.writeOnce(resource, first, "pay", session -> Mono.empty()));
-        fails(seen.update(resource, first, "DELETE FROM log WHERE false"));
-        GuardSession session = begin("READ COMMITTED");
-        fails(seen.check(session, resource, first));
+    void reportsAdvancesAndRejectionsWithBothTokens() { // E1
+        await(seen.advance(resource, second));
+        failure(seen.advance(resource, first));
+        failure(seen.write(resource, first, session -> Mono.empty()));
+        failure(seen.writeOnce(resource, first, "pay", session -> Mono.empty()));
+        failure(seen.update(resource, first, DELETE_NONE));
+        GuardSession session = begin(READ_COMMITTED);
+        failure(seen.check(session, resource, first));
 
         assertThat(events)
                 .containsExactly(
@@ -64,57 +58,52 @@ public abstract class GuardObserverContract extends GuardContract {
     }
 
     @Test
-    void hearsOnceOfARefusalInsideAWriteToSomethingElse() {
+    void reportsARejectionInsideAnotherWriteOnce() {
         String other = Database.resource();
-        guard.advance(other, second).block(PATIENCE);
-        guard.advance(resource, first).block(PATIENCE);
+        await(guard.advance(other, second));
+        await(guard.advance(resource, first));
 
-        fails(seen.write(resource, first, session -> seen.check(session, other, first)));
+        failure(seen.write(resource, first, session -> seen.check(session, other, first)));
 
         assertThat(events).containsExactly("refused 33 for 34");
     }
 
     @Test
-    void hearsNothingOfTheErrorsOfTheWork() {
-        guard.advance(resource, first).block(PATIENCE);
+    void reportsNoErrorOfTheWork() {
+        await(guard.advance(resource, first));
 
-        fails(seen.write(resource, first, session -> Mono.error(new IllegalStateException("sold out"))));
+        failure(seen.write(resource, first, session -> Mono.error(new IllegalStateException("sold out"))));
 
         assertThat(events).isEmpty();
     }
 
     @Test
-    void hearsOfTheRetryAfterALostCounter() { // D4
-        guard.advance(resource, Database.token(1_000)).block(PATIENCE);
+    void reportsTheRetryAfterALostCounter() { // D4
+        await(guard.advance(resource, Database.token(1_000)));
 
-        seen.withLock(locks, LockRequest.of(resource), token -> Mono.just(token.value()))
-                .block(PATIENCE);
+        await(seen.withLock(locks, LockRequest.of(resource), token -> Mono.just(token.value())));
 
         assertThat(events).containsExactly("refused 1 for 1000", "retried after 1000", "advanced 1001");
     }
 
     @Test
-    void hearsOfAnUnknownOutcome() { // E9
-        guard.advance(resource, first).block(PATIENCE);
-        TcpProxy proxy = TcpProxy.to(POSTGRES.server().host(), POSTGRES.server().port());
-        try {
-            GuardSubject behind = opened(database, proxy.host(), proxy.port(), 1, Map.of())
-                    .with(observed.lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(2)));
+    void reportsAnUnknownOutcome() { // E9
+        await(guard.advance(resource, first));
+        TcpProxy proxy = proxy();
+        GuardSubject behind = behind(proxy, 1)
+                .with(observed.lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(2)));
 
-            fails(behind.write(
-                    resource,
-                    first,
-                    session -> session.number("SELECT 1")
-                            .then(Mono.fromRunnable(() -> proxy.cutAfterRequestBytes(1, Cut.RESET)))));
-        } finally {
-            proxy.close();
-        }
+        failure(behind.write(
+                resource,
+                first,
+                session -> session.number("SELECT 1")
+                        .then(Mono.fromRunnable(() -> proxy.cutAfterRequestBytes(1, Cut.RESET)))));
 
         assertThat(events).containsExactly("failed " + Kind.UNKNOWN);
     }
 
     @Test
-    void anObserverThatThrowsChangesNothing() {
+    void ignoresErrorsOfTheObserver() {
         GuardSubject rude = guard.with(FencingGuardOptions.defaults().observer(new FencingGuardObserver() {
             @Override
             public void advanced(String what, FencingToken token, Duration took) {
@@ -127,14 +116,20 @@ public abstract class GuardObserverContract extends GuardContract {
             }
         }));
 
-        rude.advance(resource, second).block(PATIENCE);
-        Outcome.of(rude.advance(resource, first))
-                .expectError(StaleTokenException.class)
-                .verify(PATIENCE);
+        await(rude.advance(resource, second));
+        stale(failure(rude.advance(resource, first)));
     }
 
-    private static void fails(Mono<?> call) {
-        Outcome.of(call).expectError().verify(PATIENCE);
+    @Test
+    void reportsOneRejectionForACheckOfSeveralResources() {
+        String other = resource + ":other";
+        await(guard.advance(Map.of(resource, first, other, second)));
+        GuardSession session = begin(READ_COMMITTED);
+
+        await(seen.check(session, Map.of(resource, first, other, second)));
+        assertStale(seen.check(session, Map.of(resource, first, other, first)), 34);
+
+        assertThat(events).containsExactly("refused 33 for 34");
     }
 
     private final class Recorder implements FencingGuardObserver {

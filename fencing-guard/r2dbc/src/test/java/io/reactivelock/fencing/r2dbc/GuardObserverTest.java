@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
-class GuardObserverTest extends GuardObserverContract {
+class GuardObserverTest extends GuardObserverContract<Database> {
     GuardObserverTest() {
-        super(R2dbcSubject::open);
+        super(R2dbcSubject.onPostgres());
     }
 }

@@ -16,8 +16,15 @@ public interface GuardSession {
     /** Runs one statement. */
     Mono<Void> run(String sql, Object... parameters);
 
-    /** The one number that a query answers with. */
-    Mono<Long> number(String sql);
+    /** Returns the one value of a query. */
+    Mono<String> text(String sql);
+
+    default Mono<Long> number(String sql) {
+        return text(sql).map(Long::valueOf);
+    }
+
+    /** Returns the connection behind a proxy, as a transaction manager hands it out. */
+    GuardSession wrapped();
 
     /** Gives it back. */
     Mono<Void> close();

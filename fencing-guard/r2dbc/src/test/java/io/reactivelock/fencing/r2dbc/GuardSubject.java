@@ -7,7 +7,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.IntStream;
+import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /** A guard over some driver, with connections of that driver, as the scenarios see it. */
@@ -50,6 +50,12 @@ public interface GuardSubject {
     /** The whole way, with what the work gets of its lease. */
     <T> Mono<T> withLock(LockClient locks, LockRequest request, Function<FencingToken, Mono<T>> work);
 
+    /** Returns the operation ids of a consumer, with the same connections and options. */
+    OnceSubject once(String consumer);
+
+    /** Returns what the driver's method throws. Fails if the method returns, even with a failed result. */
+    Throwable thrownBy(Supplier<?> call);
+
     /** A connection beside the pool, in auto-commit. */
     GuardSession connect();
 
@@ -59,19 +65,6 @@ public interface GuardSubject {
     /** How many connections are neither idle nor closed. */
     int borrowed();
 
-    /** How many bytes the request to commit has. */
-    int commitBytes();
-
-    /**
-     * Where to cut a commit: after each byte of its header and of its end, and after every eighth of the text between.
-     */
-    default int[] commitCuts() {
-        int length = commitBytes();
-        return IntStream.rangeClosed(1, length)
-                .filter(bytes -> bytes <= 8 || bytes > length - 12 || bytes % 8 == 0)
-                .toArray();
-    }
-
     /** The SQLSTATE of an error that the driver signalled; empty where it has none. */
     String sqlState(Throwable error);
 
@@ -80,7 +73,7 @@ public interface GuardSubject {
 
     /** Opens the connections to a server, whose schema they see, and a guard over them. */
     @FunctionalInterface
-    interface Driver {
-        GuardSubject open(Database database, String host, int port, int connections, Map<String, String> settings);
+    interface Driver<D extends GuardDatabase> {
+        GuardSubject open(D database, String host, int port, int connections, Map<String, String> settings);
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,12 +12,12 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Not for hostile sessions: the functions of the first release use the session's search_path. */
-public abstract class GuardUpgradeContract extends GuardContract {
-    private final Database own = Database.empty(POSTGRES.server());
+public abstract class GuardUpgradeContract extends GuardContract<Database> {
+    private final Database own = empty();
     private final GuardSubject upgraded = opened(own, Map.of());
 
-    protected GuardUpgradeContract(GuardSubject.Driver driver) {
-        super(driver);
+    protected GuardUpgradeContract(GuardPair<Database> pair) {
+        super(pair);
     }
 
     @AfterEach
@@ -30,13 +29,13 @@ public abstract class GuardUpgradeContract extends GuardContract {
     void verifiesAndWritesAfterReleasedInstancesRestart() {
         FencingToken token = Database.token(33);
         GuardVersion.FIRST.start(own);
-        assertThatThrownBy(() -> upgraded.verifySchema().block(PATIENCE)).hasMessageContaining("run createSchema()");
-        upgraded.createSchema().block(PATIENCE);
+        assertThatThrownBy(() -> await(upgraded.verifySchema())).hasMessageContaining("run createSchema()");
+        await(upgraded.createSchema());
         GuardVersion.startAll("THIRD FIRST", own);
 
-        upgraded.verifySchema().then(upgraded.advance("a", token)).block(PATIENCE);
+        await(upgraded.verifySchema().then(upgraded.advance("a", token)));
 
-        assertThat(upgraded.write("a", token, session -> Mono.just("done")).block(PATIENCE))
+        assertThat(await(upgraded.<String>write("a", token, session -> Mono.just("done"))))
                 .isEqualTo("done");
     }
 
@@ -44,16 +43,16 @@ public abstract class GuardUpgradeContract extends GuardContract {
     void fencesOffWithoutAnUpgradeOfTheSchema() { // O4
         FencingToken token = Database.token(33);
         GuardVersion.SECOND.start(own);
-        upgraded.advance("a", token).block(PATIENCE);
+        await(upgraded.advance("a", token));
 
-        assertThat(upgraded.fenceOff("a", 33).block(PATIENCE)).isTrue();
+        assertThat(await(upgraded.fenceOff("a", 33))).isTrue();
 
-        assertThat(upgraded.highestToken("a").block(PATIENCE)).isEqualTo(new FencingToken(33, FencingGuard.NOBODY));
+        assertThat(await(upgraded.highestToken("a"))).isEqualTo(new FencingToken(33, FencingGuard.NOBODY));
         allFail(
                 Flux.just(
                         upgraded.advance("a", token),
                         upgraded.update("a", token, "DELETE FROM fencing_guard_operation")),
                 GuardContract::stale);
-        upgraded.advance("a", Database.token(34)).block(PATIENCE);
+        await(upgraded.advance("a", Database.token(34)));
     }
 }

@@ -2,6 +2,6 @@ package io.reactivelock.fencing.r2dbc;
 
 class GuardUpgradeTest extends GuardUpgradeContract {
     GuardUpgradeTest() {
-        super(R2dbcSubject::open);
+        super(R2dbcSubject.onPostgres());
     }
 }

@@ -58,7 +58,7 @@ public final class HostileSchema {
      * The guard in sessions that see such a schema, behind PostgreSQL's own, for the scenarios send SQL as well. There is one such
      * schema for all tests on a server.
      */
-    public static GuardSubject.Driver around(GuardSubject.Driver driver) {
+    public static GuardSubject.Driver<Database> around(GuardSubject.Driver<Database> driver) {
         return (database, host, port, connections, settings) -> {
             Map<String, String> all = new HashMap<>(settings);
             all.put("search_path", database.schema() + ", " + planted(database));

@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
@@ -9,30 +11,35 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.fencing.r2dbc.tools.Once;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The guard over R2DBC. */
-public record R2dbcSubject(ConnectionFactory connections, ConnectionPool pool, R2dbcFencingGuard guard)
+public record R2dbcSubject(
+        GuardDatabase database, ConnectionFactory connections, ConnectionPool pool, R2dbcFencingGuard guard)
         implements GuardSubject {
     public static R2dbcSubject open(
-            Database database, String host, int port, int connections, Map<String, String> settings) {
-        ConnectionFactory factory = database.factory(host, port);
-        for (Map.Entry<String, String> setting : settings.entrySet()) {
-            factory = new Fixed(factory, setting.getKey(), setting.getValue());
-        }
+            GuardDatabase database, String host, int port, int connections, Map<String, String> settings) {
+        ConnectionFactory factory = database.sessions(host, port, settings);
         ConnectionPool pool = Database.pool(factory, connections);
-        return new R2dbcSubject(factory, pool, R2dbcFencingGuard.create(pool));
+        return new R2dbcSubject(database, factory, pool, R2dbcFencingGuard.create(pool));
+    }
+
+    static GuardPair<Database> onPostgres() {
+        return new GuardPair<>(Database.shared(), R2dbcSubject::open);
     }
 
     @Override
     public GuardSubject with(FencingGuardOptions options) {
-        return new R2dbcSubject(connections, pool, R2dbcFencingGuard.create(pool, options));
+        return new R2dbcSubject(database, connections, pool, R2dbcFencingGuard.create(pool, options));
     }
 
     @Override
@@ -98,7 +105,7 @@ public record R2dbcSubject(ConnectionFactory connections, ConnectionPool pool, R
 
     @Override
     public Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters) {
-        return guard.update(resource, token, sql, statement -> bind(statement, parameters));
+        return guard.update(resource, token, database.sql(sql), statement -> bind(statement, parameters));
     }
 
     @Override
@@ -113,7 +120,7 @@ public record R2dbcSubject(ConnectionFactory connections, ConnectionPool pool, R
 
     @Override
     public Mono<Long> update(RowFence rows, String key, FencingToken token, String sql, Object... parameters) {
-        return guard.update(rows, key, token, sql, statement -> bind(statement, parameters));
+        return guard.update(rows, key, token, database.sql(sql), statement -> bind(statement, parameters));
     }
 
     @Override
@@ -126,6 +133,16 @@ public record R2dbcSubject(ConnectionFactory connections, ConnectionPool pool, R
             statement.bind(i, parameters[i]);
         }
         return statement;
+    }
+
+    @Override
+    public OnceSubject once(String consumer) {
+        return new R2dbcOnce(Once.create(pool, consumer, guard.options()));
+    }
+
+    @Override
+    public Throwable thrownBy(Supplier<?> call) {
+        return assertThatThrownBy(call::get).actual();
     }
 
     @Override
@@ -146,11 +163,6 @@ public record R2dbcSubject(ConnectionFactory connections, ConnectionPool pool, R
     }
 
     @Override
-    public int commitBytes() {
-        return 6 + PostgresFence.commit().length(); // type, length, the text and a zero
-    }
-
-    @Override
     public String sqlState(Throwable error) {
         return error instanceof R2dbcException answer ? String.valueOf(answer.getSqlState()) : "";
     }
@@ -160,32 +172,75 @@ public record R2dbcSubject(ConnectionFactory connections, ConnectionPool pool, R
         return pool.close();
     }
 
-    private record R2dbcSession(Connection connection) implements GuardSession {
+    private record R2dbcOnce(Once once) implements OnceSubject {
+        @Override
+        public OnceSubject maxWait(Duration value) {
+            return new R2dbcOnce(once.maxWait(value));
+        }
+
+        @Override
+        public OnceSubject maxResult(int value) {
+            return new R2dbcOnce(once.maxResult(value));
+        }
+
+        @Override
+        public <T> Mono<T> run(String operation, Function<GuardSession, Mono<T>> work) {
+            return once.run(operation, connection -> work.apply(new R2dbcSession(connection)));
+        }
+
+        @Override
+        public Mono<String> remember(String operation, Function<GuardSession, Mono<String>> work) {
+            return once.remember(operation, connection -> work.apply(new R2dbcSession(connection)));
+        }
+
+        @Override
+        public Mono<Long> forget(Duration age) {
+            return once.forget(age);
+        }
+
+        @Override
+        public Mono<Long> forgetOwn(Duration age) {
+            return once.forgetOwn(age);
+        }
+    }
+
+    record R2dbcSession(Connection connection) implements GuardSession {
         @Override
         public Mono<Void> begin() {
-            return Mono.from(connection.beginTransaction());
+            return Mono.defer(() -> Mono.from(connection.beginTransaction()));
         }
 
         @Override
         public Mono<Void> commit() {
-            return Mono.from(connection.commitTransaction());
+            return Mono.defer(() -> Mono.from(connection.commitTransaction()));
         }
 
         @Override
         public Mono<Void> rollback() {
-            return Mono.from(connection.rollbackTransaction());
+            return Mono.defer(() -> Mono.from(connection.rollbackTransaction()));
         }
 
         @Override
         public Mono<Void> run(String sql, Object... parameters) {
-            return Flux.from(bind(connection.createStatement(sql), parameters).execute())
+            return Flux.defer(() ->
+                            bind(connection.createStatement(sql), parameters).execute())
                     .flatMap(result -> result.getRowsUpdated())
                     .then();
         }
 
         @Override
-        public Mono<Long> number(String sql) {
-            return Database.query(connection, sql).single();
+        public Mono<String> text(String sql) {
+            return Flux.defer(() -> connection.createStatement(sql).execute())
+                    .concatMap(result -> result.map(row -> String.valueOf(row.get(0))))
+                    .single();
+        }
+
+        @Override
+        public GuardSession wrapped() {
+            return new R2dbcSession((Connection) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {Connection.class},
+                    (self, method, args) -> method.invoke(connection, args)));
         }
 
         @Override

@@ -1,83 +1,118 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
-public abstract class VerifySchemaContract extends GuardContract {
-    private final Database own = Database.empty(POSTGRES.server());
-    private final GuardSubject asking = opened(own, Map.of());
+/** The check of the schema at start-up. */
+public abstract class VerifySchemaContract<D extends GuardDatabase> extends GuardContract<D> {
+    final D own = empty();
+    final GuardSubject asking = opened(own, Map.of());
 
-    protected VerifySchemaContract(GuardSubject.Driver driver) {
-        super(driver);
-    }
-
-    @AfterEach
-    void drop() {
-        own.execute("DROP SCHEMA " + own.schema() + " CASCADE");
+    protected VerifySchemaContract(GuardPair<D> pair) {
+        super(pair);
     }
 
     @Test
     void passesOnceTheSchemaIsCreated() {
-        isMissing("relation \"fencing_guard\"");
+        isMissing("fencing_guard");
 
-        asking.createSchema().block(PATIENCE);
+        await(asking.createSchema());
 
-        asking.verifySchema().block(PATIENCE);
+        await(asking.verifySchema());
     }
 
     @Test
-    void namesATableOrFunctionThatIsMissing() {
-        asking.createSchema().then(asking.verifySchema()).block(PATIENCE);
-
-        own.execute("DROP FUNCTION fencing_guard_remember(text, text, text)");
-        isMissing("function \"fencing_guard_remember(");
-        own.execute("DROP TABLE fencing_guard_operation");
-        isMissing("relation \"fencing_guard_operation\"");
-
-        asking.createSchema().then(asking.verifySchema()).block(PATIENCE);
-    }
-
-    @Test
-    void needsNoRightsButToLookIntoTheSchema() {
-        asking.createSchema().block(PATIENCE);
-        String role = own.schema() + "_service";
-        own.execute("CREATE ROLE " + role);
-        own.execute("GRANT USAGE ON SCHEMA " + own.schema() + " TO " + role);
-
-        opened(own, Map.of("role", role)).verifySchema().block(PATIENCE);
-
-        own.execute("DROP OWNED BY " + role);
-        own.execute("DROP ROLE " + role);
-    }
-
-    @Test
-    void saysNothingOfTheSchemaWhereTheDatabaseDoesNotAnswer() {
-        asking.createSchema().block(PATIENCE);
-        try (TcpProxy proxy =
-                TcpProxy.to(POSTGRES.server().host(), POSTGRES.server().port())) {
+    void reportsALostConnectionAsTransient() {
+        await(asking.createSchema());
+        try (TcpProxy proxy = proxy()) {
             GuardSubject cut = opened(own, proxy.host(), proxy.port(), 1, Map.of());
-            cut.verifySchema().block(PATIENCE);
+            await(cut.verifySchema());
             proxy.cutAfterRequestBytes(1, Cut.RESET);
 
-            Outcome.of(cut.verifySchema())
-                    .expectErrorSatisfies(e -> assertKind(e, Kind.TRANSIENT))
-                    .verify(PATIENCE);
+            assertFails(cut.verifySchema(), Kind.TRANSIENT);
         }
     }
 
-    private void isMissing(String object) {
-        Outcome.of(asking.verifySchema())
-                .expectErrorSatisfies(e -> {
-                    assertKind(e, Kind.PERMANENT);
-                    assertThat(e).hasMessageContaining("run createSchema()").hasMessageContaining(object);
-                })
-                .verify(PATIENCE);
+    void isMissing(String object) {
+        assertFails(asking.verifySchema(), Kind.PERMANENT, "run createSchema()", object);
+    }
+
+    /** Adds the tests of PostgreSQL. */
+    public abstract static class OnPostgres extends VerifySchemaContract<Database> {
+
+        protected OnPostgres(GuardPair<Database> pair) {
+            super(pair);
+        }
+
+        @AfterEach
+        void drop() {
+            own.execute("DROP SCHEMA " + own.schema() + " CASCADE");
+        }
+
+        @Test
+        void namesATableOrFunctionThatIsMissing() {
+            isMissing("relation \"fencing_guard\"");
+            await(asking.createSchema().then(asking.verifySchema()));
+
+            own.execute("DROP FUNCTION fencing_guard_remember(text, text, text)");
+            isMissing("function \"fencing_guard_remember(");
+            own.execute("DROP TABLE fencing_guard_operation");
+            isMissing("relation \"fencing_guard_operation\"");
+
+            await(asking.createSchema().then(asking.verifySchema()));
+        }
+
+        @Test
+        void needsNoRightsButToLookIntoTheSchema() {
+            await(asking.createSchema());
+            String role = own.schema() + "_service";
+            own.execute("CREATE ROLE " + role);
+            own.execute("GRANT USAGE ON SCHEMA " + own.schema() + " TO " + role);
+
+            await(opened(own, Map.of("role", role)).verifySchema());
+
+            own.execute("DROP OWNED BY " + role);
+            own.execute("DROP ROLE " + role);
+        }
+    }
+
+    /** Adds the tests of MySQL and MariaDB. */
+    public abstract static class OnMySql extends VerifySchemaContract<MySqlGuardDatabase> {
+
+        protected OnMySql(GuardPair<MySqlGuardDatabase> pair) {
+            super(pair);
+        }
+
+        @Test
+        void servesAUserWhoMayNotCreateAnything() {
+            await(guard.advance(resource, first));
+            GuardSubject limited = opened(database.limited(), Map.of());
+            Sinks.Empty<Void> end = Sinks.empty();
+            Mono<String> write = open(work -> limited.write(resource, first, work), end);
+
+            await(limited.createSchema().then(limited.verifySchema()));
+
+            end.tryEmitEmpty();
+            assertThat(await(write)).isEqualTo("done");
+        }
+
+        @Test
+        void rejectsTablesWithoutTransactions() {
+            own.execute("CREATE TABLE fencing_guard (id INT) ENGINE = MyISAM");
+            database.execute("CREATE TABLE flat (id INT) ENGINE = MyISAM");
+
+            assertFails(asking.createSchema(), Kind.PERMANENT, "InnoDB");
+            assertFails(guard.enforce("flat", "id"), Kind.PERMANENT, "InnoDB");
+            assertFails(guard.fenceRows(RowFence.of("flat", "id", "")), Kind.PERMANENT, "InnoDB");
+        }
     }
 }

@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
-class VerifySchemaTest extends VerifySchemaContract {
+class VerifySchemaTest extends VerifySchemaContract.OnPostgres {
     VerifySchemaTest() {
-        super(R2dbcSubject::open);
+        super(R2dbcSubject.onPostgres());
     }
 }

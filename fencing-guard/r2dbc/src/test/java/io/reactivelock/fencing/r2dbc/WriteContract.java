@@ -3,13 +3,16 @@ package io.reactivelock.fencing.r2dbc;
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CyclicBarrier;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,124 +20,98 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-public abstract class WriteContract extends GuardContract {
+/** A transaction that the guard begins and commits. */
+public abstract class WriteContract<D extends GuardDatabase> extends GuardContract<D> {
 
-    protected WriteContract(GuardSubject.Driver driver) {
-        super(driver);
+    protected WriteContract(GuardPair<D> pair) {
+        super(pair);
     }
 
     @Test
-    void commitsAndGivesTheValue() {
-        guard.advance(resource, first).block(PATIENCE);
+    void commitsAndReturnsTheValue() {
+        await(guard.advance(resource, first));
 
-        String value = guard.write(
-                        resource, first, connection -> insert(connection, "a").thenReturn("done"))
-                .block(PATIENCE);
+        String value = await(guard.write(
+                resource, first, connection -> insert(connection, "a").thenReturn("done")));
 
         assertThat(value).isEqualTo("done");
         assertThat(written()).isEqualTo(1);
     }
 
     @Test
-    void emptyWorkIsCommittedToo() {
-        guard.advance(resource, first).block(PATIENCE);
+    void commitsWorkWithoutAValue() {
+        await(guard.advance(resource, first));
 
-        Outcome.of(guard.write(resource, first, connection -> insert(connection, "a")))
-                .expectComplete()
-                .verify(PATIENCE);
+        assertThat(guard.write(resource, first, connection -> insert(connection, "a"))
+                        .blockOptional(PATIENCE))
+                .isEmpty();
         assertThat(written()).isEqualTo(1);
     }
 
     @Test
-    void aStaleTokenNeverReachesTheWork() { // E1, E5
-        guard.advance(resource, second).block(PATIENCE);
+    void runsNoWorkForAStaleToken() { // E1, E5
+        await(guard.advance(resource, second));
 
-        Outcome.of(guard.write(resource, first, connection -> {
-                    throw new AssertionError("called");
-                }))
-                .expectError(StaleTokenException.class)
-                .verify(PATIENCE);
+        stale(failure(guard.write(resource, first, connection -> {
+            throw new AssertionError("called");
+        })));
     }
 
     @Test
-    void errorsOfTheWorkRollBackAndPassThrough() {
-        guard.advance(resource, first).block(PATIENCE);
+    void rollsBackAndPassesOnErrorsOfTheWork() {
+        await(guard.advance(resource, first));
 
-        Outcome.of(guard.write(
+        assertThat(failure(guard.write(
                         resource,
                         first,
-                        connection -> insert(connection, "a").then(Mono.error(new IllegalStateException("work")))))
-                .expectErrorMessage("work")
-                .verify(PATIENCE);
-        Outcome.of(guard.write(resource, first, connection -> {
+                        connection -> insert(connection, "a").then(Mono.error(new IllegalStateException("work"))))))
+                .hasMessage("work");
+        assertThat(failure(guard.write(resource, first, connection -> {
                     throw new IllegalStateException("assembly");
-                }))
-                .expectErrorMessage("assembly")
-                .verify(PATIENCE);
-        Outcome.of(guard.write(resource, first, connection -> {
+                })))
+                .hasMessage("assembly");
+        assertThat(failure(guard.write(resource, first, connection -> {
                     throw new NoClassDefFoundError("assembly");
-                }))
-                .expectError(NoClassDefFoundError.class)
-                .verify(PATIENCE);
-        Outcome.of(guard.write(
-                        resource, first, connection -> insert(connection, "a").then(insert(connection, "a"))))
-                .expectErrorSatisfies(e -> assertState(e, UNIQUE_VIOLATION))
-                .verify(PATIENCE);
+                })))
+                .isInstanceOf(NoClassDefFoundError.class);
+        assertState(
+                failure(guard.write(
+                        resource, first, connection -> insert(connection, "a").then(insert(connection, "a")))),
+                database.uniqueViolation());
         assertThat(written()).isZero();
     }
 
     @Test
-    void workThatGoesOnAfterAFailedStatementIsNotCommitted() { // E9
-        guard.advance(resource, first).block(PATIENCE);
+    void rejectsACommitByTheWork() { // E5
+        await(guard.advance(resource, first));
 
-        Outcome.of(guard.write(
-                        resource,
-                        first,
-                        connection -> insert(connection, "a")
-                                .then(insert(connection, "a"))
-                                .onErrorComplete()
-                                .thenReturn("looks done")))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.PERMANENT))
-                .verify(PATIENCE);
-        assertThat(written()).isZero();
-    }
-
-    @Test
-    void workThatEndsTheTransactionIsToldSo() { // E5
-        guard.advance(resource, first).block(PATIENCE);
-
-        Outcome.of(guard.write(
-                        resource, first, connection -> connection.commit().thenReturn("unguarded")))
-                .expectErrorSatisfies(e -> {
-                    assertKind(e, Kind.PERMANENT);
-                    assertThat(e).hasMessageContaining("ended the transaction");
-                })
-                .verify(PATIENCE);
+        assertFails(
+                guard.write(resource, first, connection -> connection.commit().thenReturn("unguarded")),
+                Kind.PERMANENT,
+                "ended the transaction");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"COMMIT", "ROLLBACK"})
-    void workThatEndsTheTransactionAndBeginsAnotherIsNotCommitted(String end) { // E5
-        guard.advance(resource, first).block(PATIENCE);
+    void commitsNoTransactionThatTheWorkHasBegun(String end) { // E5
+        await(guard.advance(resource, first));
 
-        Outcome.of(guard.write(
+        assertFails(
+                guard.write(
                         resource,
                         first,
                         connection -> connection
                                 .run(end)
                                 .then(connection.run("BEGIN"))
-                                .then(insert(connection, "unguarded"))))
-                .expectErrorSatisfies(e -> {
-                    assertKind(e, Kind.PERMANENT);
-                    assertThat(e).hasMessageContaining("ended the transaction");
-                })
-                .verify(PATIENCE);
+                                .then(insert(connection, "unguarded"))),
+                Kind.PERMANENT,
+                "ended the transaction");
         assertThat(written()).isZero();
     }
 
     @Test
-    void aTransactionThatWasIdleForTooLongHasWrittenNothing() { // E9, E13
-        guard.advance(resource, first).block(PATIENCE);
+    void commitsNothingAfterTheIdleTimeout() { // E9, E13
+        await(guard.advance(resource, first));
         GuardSubject impatient =
                 guard.with(FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofSeconds(1)));
 
@@ -142,10 +119,8 @@ public abstract class WriteContract extends GuardContract {
                         resource,
                         first,
                         connection -> insert(connection, "idle")
-                                .then(connection.number("SELECT pg_backend_pid()::bigint"))
-                                .flatMap(pid -> Mono.<Void>fromRunnable(() -> database.await(
-                                                "SELECT count(*) FROM pg_stat_activity WHERE pid = " + pid, 0))
-                                        .subscribeOn(Schedulers.boundedElastic()))))
+                                .then(connection.number(database.sessionId()))
+                                .flatMap(id -> blocking(() -> database.awaitEnded(id)))))
                 // the server's reason is lost where the connection was reset before it was read
                 .expectErrorSatisfies(
                         e -> assertThat(((FencingGuardException) e).kind()).isIn(Kind.TRANSIENT, Kind.UNKNOWN))
@@ -154,67 +129,182 @@ public abstract class WriteContract extends GuardContract {
     }
 
     @Test
-    void aSerialisationFailureOfTheWorkPassesThroughAsWhatItIs() { // E4
-        guard.advance(resource, first).block(PATIENCE);
-        database.execute("INSERT INTO balance VALUES ('" + resource + "', 0, 0)");
-        GuardSubject strict = at("repeatable read");
+    void needsAFenceAndATokenThatIsNotBelowIt() { // E1, E3, E8
+        assertFails(guard.write(resource, first, this::insert), Kind.PERMANENT, "no fence row");
+        await(guard.advance(resource, first));
 
-        Outcome.of(strict.write(
-                        resource,
-                        first,
-                        connection -> Mono.fromRunnable(() -> database.execute(
-                                        "UPDATE balance SET amount = 1 WHERE resource = '" + resource + "'"))
-                                .subscribeOn(Schedulers.boundedElastic())
-                                .then(connection.run(
-                                        "UPDATE balance SET amount = 2 WHERE resource = '" + resource + "'"))))
-                .expectErrorSatisfies(e -> assertState(e, SERIALISATION_FAILURE))
-                .verify(PATIENCE);
+        assertStale(guard.write(resource, Database.token(32), this::insert), 33);
+        assertStale(guard.write(resource, Database.token(33), this::insert), 33);
+        await(guard.write(resource, first, this::insert));
+        await(guard.write(resource, second, this::insert));
+        assertStale(guard.write(resource, first, this::insert), 34);
+        assertThat(written()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"COMMIT", "ROLLBACK"})
+    void reportsWorkThatEndsTheTransactionBySql(String end) { // E5
+        GuardSubject single = single(database);
+        await(single.advance(resource, first));
+
+        assertFails(single.write(resource, first, it -> it.run(end)), Kind.PERMANENT, "ended the transaction");
+
+        await(single.write(resource, first, this::insert));
+        assertThat(written()).isOne();
     }
 
     @Test
-    void aSerialisationFailureOfTheCommitIsRetryable() { // E4, E9
-        GuardSubject strict = at("serializable");
-        String other = Database.resource();
-        strict.advance(resource, first).block(PATIENCE);
-        strict.advance(other, first).block(PATIENCE);
-        String count = "SELECT count(*) FROM log WHERE resource IN ('" + resource + "', '" + other + "')";
+    void rejectsBadArgumentsAtCallTime() {
+        assertRejected(() -> guard.write("", first, this::insert), "resource");
+        assertRejected(() -> guard.writeOnce(resource, first, "", this::insert), "operation");
+        assertRejected(() -> guard.writeOnce(resource, first, "a".repeat(513), this::insert), "512");
+    }
 
-        // two writes that each read what the other one writes: one must fail, at the latest at its commit
-        var bothHaveRead = new CyclicBarrier(2);
-        var results = Objects.requireNonNull(Flux.just(resource, other)
-                .flatMap(name -> strict.write(
-                                name,
-                                first,
-                                connection -> connection
-                                        .number(count)
-                                        .then(meet(bothHaveRead))
-                                        .then(connection.run(
-                                                "INSERT INTO log (resource, op) VALUES ('" + name + "', 'x')")))
-                        .then(Mono.<Throwable>empty())
-                        .onErrorResume(Mono::just))
-                .collectList()
-                .block(PATIENCE));
+    /** Adds the tests of PostgreSQL. */
+    public abstract static class OnPostgres extends WriteContract<Database> {
 
-        assertThat(results).hasSize(1);
-        assertThat(results.get(0)).isNotInstanceOf(StaleTokenException.class);
-        if (results.get(0) instanceof FencingGuardException) {
-            assertKind(results.get(0), Kind.TRANSIENT);
-        } else {
-            assertState(results.get(0), SERIALISATION_FAILURE);
+        protected OnPostgres(GuardPair<Database> pair) {
+            super(pair);
+        }
+
+        @Test
+        void workThatGoesOnAfterAFailedStatementIsNotCommitted() { // E9
+            await(guard.advance(resource, first));
+
+            assertFails(
+                    guard.write(
+                            resource,
+                            first,
+                            connection -> insert(connection, "a")
+                                    .then(insert(connection, "a"))
+                                    .onErrorComplete()
+                                    .thenReturn("looks done")),
+                    Kind.PERMANENT);
+            assertThat(written()).isZero();
+        }
+
+        @Test
+        void aSerialisationFailureOfTheWorkPassesThroughAsWhatItIs() { // E4
+            await(guard.advance(resource, first));
+            database.execute("INSERT INTO balance VALUES ('" + resource + "', 0, 0)");
+            GuardSubject strict = at("repeatable read");
+
+            assertState(
+                    failure(strict.write(
+                            resource,
+                            first,
+                            connection -> blocking(() -> database.execute(
+                                            "UPDATE balance SET amount = 1 WHERE resource = '" + resource + "'"))
+                                    .then(connection.run(
+                                            "UPDATE balance SET amount = 2 WHERE resource = '" + resource + "'")))),
+                    SERIALISATION_FAILURE);
+        }
+
+        @Test
+        void aSerialisationFailureOfTheCommitIsRetryable() { // E4, E9
+            GuardSubject strict = at("serializable");
+            String other = Database.resource();
+            await(strict.advance(resource, first));
+            await(strict.advance(other, first));
+            String count = "SELECT count(*) FROM log WHERE resource IN ('" + resource + "', '" + other + "')";
+
+            // two writes that each read what the other one writes: one must fail, at the latest at its commit
+            var bothHaveRead = new CyclicBarrier(2);
+            var results = Objects.requireNonNull(await(Flux.just(resource, other)
+                    .flatMap(name -> strict.write(
+                                    name,
+                                    first,
+                                    connection -> connection
+                                            .number(count)
+                                            .then(meet(bothHaveRead))
+                                            .then(connection.run(
+                                                    "INSERT INTO log (resource, op) VALUES ('" + name + "', 'x')")))
+                            .then(Mono.<Throwable>empty())
+                            .onErrorResume(Mono::just))
+                    .collectList()));
+
+            assertThat(results).hasSize(1);
+            assertThat(results.get(0)).isNotInstanceOf(StaleTokenException.class);
+            if (results.get(0) instanceof FencingGuardException) {
+                assertKind(results.get(0), Kind.TRANSIENT);
+            } else {
+                assertState(results.get(0), SERIALISATION_FAILURE);
+            }
+        }
+
+        private static Mono<Void> meet(CyclicBarrier barrier) {
+            return Mono.fromCallable(() -> barrier.await())
+                    .subscribeOn(Schedulers.boundedElastic())
+                    .then();
         }
     }
 
-    private static Mono<Void> meet(CyclicBarrier barrier) {
-        return Mono.fromCallable(() -> barrier.await())
-                .subscribeOn(Schedulers.boundedElastic())
-                .then();
-    }
+    /** Adds the tests of MySQL and MariaDB. */
+    public abstract static class OnMySql extends WriteContract<MySqlGuardDatabase> {
+        private static final String TIMEOUTS =
+                "SELECT CONCAT_WS(' ', @@autocommit + 0, @@wait_timeout, @@innodb_lock_wait_timeout)";
 
-    private Mono<Void> insert(GuardSession connection, String op) {
-        return connection.run("INSERT INTO log (resource, token, op) VALUES ('" + resource + "', 33, '" + op + "')");
-    }
+        protected OnMySql(GuardPair<MySqlGuardDatabase> pair) {
+            super(pair);
+        }
 
-    private long written() {
-        return database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'");
+        @Test
+        void returnsTheConnectionWithItsOwnSettings() {
+            GuardSubject single = single(database);
+            long session = sessionOf(single);
+            Function<GuardSession, Mono<Void>> failing = it -> insert(it).then(Mono.error(new ArithmeticException()));
+
+            for (Mono<?> call : List.of(
+                    single.advance(resource, second),
+                    single.advance(resource, first),
+                    single.write(resource, second, this::insert),
+                    single.write(resource, first, this::insert),
+                    single.write(resource, second, failing),
+                    single.fenceOff(resource, 1),
+                    single.once(resource).run("works", this::insert),
+                    single.once(resource).run("fails", failing))) {
+                await(call.onErrorComplete(e -> e instanceof StaleTokenException || e instanceof ArithmeticException));
+
+                await(borrowing(single, it -> blocking(() -> MySqlGuardDatabase.assertUnchanged(it))));
+                assertThat(sessionOf(single)).isEqualTo(session);
+            }
+            assertThat(written()).isEqualTo(2);
+        }
+
+        @Test
+        void limitsItsTransactionByTheOptions() { // E13, T3
+            await(guard.advance(resource, first));
+            OnceSubject hasty = guard.once(resource).maxWait(Duration.ofMillis(1));
+
+            assertThat(await(guard.<String>write(resource, first, it -> it.text(TIMEOUTS))))
+                    .isEqualTo("0 30 5");
+            assertThat(await(hasty.remember("id", it -> it.text(TIMEOUTS)))).isEqualTo("0 30 5");
+            assertThat(await(hasty.remember("id", it -> Mono.just("again")))).isEqualTo("0 30 5");
+        }
+
+        @ParameterizedTest
+        @ValueSource(strings = {"COMMIT", "ROLLBACK", "START TRANSACTION", "DROP TABLE IF EXISTS nothing"})
+        void commitsNothingAfterTheEndOfTheCheckedTransaction(String end) { // E5
+            await(guard.advance(resource, first));
+            Function<GuardSession, Mono<Void>> work = it -> it.run(end).then(insert(it));
+
+            assertFails(guard.write(resource, first, work), Kind.PERMANENT, "ended the transaction");
+            assertFails(guard.once(resource).run("id", work), Kind.PERMANENT, "ended the transaction");
+            assertThat(written()).isZero();
+        }
+
+        @Test
+        void reportsAnIdleTransactionAsTransientIfItsEndIsKnown() { // E5, E13
+            await(guard.advance(resource, first));
+            GuardSubject idle = guard.with(SHORT_WAIT.idleInTransactionTimeout(Duration.ofSeconds(1)));
+            Mono<FencingToken> overtake =
+                    guard.with(PATIENT).advance(resource, second).then(guard.highestToken(resource));
+
+            assertFails(
+                    idle.write(resource, first, it -> insert(it).then(Mono.defer(() -> start(overtake)))),
+                    Kind.TRANSIENT,
+                    "before the commit");
+            assertThat(written()).isZero();
+        }
     }
 }

@@ -6,64 +6,54 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A write that takes effect once, however often it is sent. */
-public abstract class WriteOnceContract extends GuardContract {
-    private final TcpProxy proxy =
-            TcpProxy.to(POSTGRES.server().host(), POSTGRES.server().port());
+public abstract class WriteOnceContract<D extends GuardDatabase> extends GuardContract<D> {
+    final TcpProxy proxy = proxy();
 
-    protected WriteOnceContract(GuardSubject.Driver driver) {
-        super(driver);
-    }
-
-    @AfterEach
-    void closeProxy() {
-        proxy.close();
+    protected WriteOnceContract(GuardPair<D> pair) {
+        super(pair);
     }
 
     @Test
-    void aRepeatIsToldByAnEmptyResultAndDoesNothing() { // E9
-        guard.advance(resource, first).block(PATIENCE);
+    void skipsARepeatAndReturnsNoValue() { // E9
+        await(guard.advance(resource, first));
 
-        assertThat(add("pay", first).block(PATIENCE)).isEqualTo("done");
+        assertThat(await(add("pay", first))).isEqualTo("done");
         assertThat(add("pay", first).blockOptional(PATIENCE)).isEmpty();
-        assertThat(add("refund", first).block(PATIENCE)).isEqualTo("done");
+        assertThat(await(add("refund", first))).isEqualTo("done");
         assertThat(written()).isEqualTo(2);
     }
 
     @Test
-    void aLaterHolderDoesNotRepeatWhatAnEarlierOneDid() { // E9
-        guard.advance(resource, first).block(PATIENCE);
-        add("pay", first).block(PATIENCE);
-        guard.advance(resource, second).block(PATIENCE);
+    void skipsARepeatOfALaterHolder() { // E9
+        await(guard.advance(resource, first));
+        await(add("pay", first));
 
-        assertThat(add("pay", second).blockOptional(PATIENCE)).isEmpty();
+        assertThat(await(add("pay", second))).isNull();
+        await(guard.advance(resource, second));
+        assertThat(await(add("pay", second))).isNull();
         assertThat(written()).isEqualTo(1);
         assertThat(database.number("SELECT token FROM fencing_guard_operation WHERE resource = '" + resource + "'"))
                 .isEqualTo(33);
     }
 
     @Test
-    void namesMayBeAsLongAsTheyAreAllowedInAnyScript() { // E9
+    void acceptsTheLongestNamesInAnyScript() { // E9
         String longest = "\u20ac".repeat(476) + resource.substring(0, 36);
         String start = "\u6f22".repeat(511);
-        guard.advance(longest, first).block(PATIENCE);
+        await(guard.advance(longest, first));
 
         for (String operation : List.of(start + "1", start + "2")) {
-            assertThat(guard.writeOnce(longest, first, operation, connection -> Mono.just("done"))
-                            .block(PATIENCE))
+            assertThat(await(guard.<String>writeOnce(longest, first, operation, connection -> Mono.just("done"))))
                     .isEqualTo("done");
             assertThat(guard.writeOnce(longest, first, operation, connection -> Mono.just("done"))
                             .blockOptional(PATIENCE))
@@ -72,52 +62,58 @@ public abstract class WriteOnceContract extends GuardContract {
     }
 
     @Test
-    void anEarlierHolderIsStaleWhateverWasDone() { // E1, E9
-        guard.advance(resource, first).block(PATIENCE);
-        add("pay", first).block(PATIENCE);
-        guard.advance(resource, second).block(PATIENCE);
+    void rejectsAStaleTokenEvenForARepeat() { // E1, E9
+        await(guard.advance(resource, first));
+        await(add("pay", first));
+        await(guard.advance(resource, second));
 
-        Outcome.of(add("pay", first)).expectError(StaleTokenException.class).verify(PATIENCE);
+        assertStale(add("pay", first), 34);
+        assertStale(add("another", first), 34);
     }
 
     @Test
-    void theSameOperationOfAnotherResourceIsAnother() { // E9
+    void keepsTheIdsOfResourcesApart() { // E9
         String other = Database.resource();
-        guard.advance(resource, first).block(PATIENCE);
-        guard.advance(other, first).block(PATIENCE);
+        await(guard.advance(resource, first));
+        await(guard.advance(other, first));
 
-        add("pay", first).block(PATIENCE);
-        assertThat(guard.writeOnce(other, first, "pay", it -> Mono.just("done")).block(PATIENCE))
+        await(add("pay", first));
+        assertThat(await(guard.<String>writeOnce(other, first, "pay", it -> Mono.just("done"))))
                 .isEqualTo("done");
     }
 
     @Test
-    void workThatFailedLeavesTheOperationToBeDone() { // E9
-        guard.advance(resource, first).block(PATIENCE);
+    void storesNoIdForFailedWork() { // E9
+        await(guard.advance(resource, first));
 
-        Outcome.of(guard.writeOnce(
-                        resource, first, "pay", it -> insert(it).then(Mono.error(new IllegalStateException("work")))))
-                .expectErrorMessage("work")
-                .verify(PATIENCE);
-        assertThat(add("pay", first).block(PATIENCE)).isEqualTo("done");
+        assertThat(failure(guard.writeOnce(
+                        resource, first, "pay", it -> insert(it).then(Mono.error(new IllegalStateException("work"))))))
+                .hasMessage("work");
+        assertState(
+                failure(guard.writeOnce(
+                        resource, first, "pay", it -> insert(it, "a").then(insert(it, "a")))),
+                database.uniqueViolation());
+        assertThat(failure(guard.writeOnce(resource, first, "pay", it -> {
+                    throw new IllegalStateException("assembly");
+                })))
+                .hasMessage("assembly");
+        assertThat(await(add("pay", first))).isEqualTo("done");
         assertThat(written()).isEqualTo(1);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
-    void aRepeatWaitsForTheFirstTryThatIsStillAtWork(String isolation) { // E9
-        guard.advance(resource, first).block(PATIENCE);
-        GuardSession trying = begin("READ COMMITTED");
-        guard.check(trying, resource, first).block(PATIENCE);
-        insert(trying).block(PATIENCE);
-        trying.run("INSERT INTO fencing_guard_operation (resource, operation, token) VALUES ('" + resource
-                        + "', 'pay', 33)")
-                .block(PATIENCE);
+    void aRepeatWaitsForTheRunningAttempt(String isolation) { // E9
+        await(guard.advance(resource, first));
+        GuardSession trying = checked(resource, first);
+        await(insert(trying));
+        await(trying.run("INSERT INTO fencing_guard_operation (resource, operation, token, done_at) VALUES ('"
+                + resource + "', 'pay', 33, now())"));
         GuardSubject strict = at(isolation);
         Mono<String> repeat = start(add(strict, "pay", first));
         database.awaitBlocked("fencing_guard_check_once", 1);
 
-        trying.commit().block(PATIENCE);
+        await(trying.commit());
 
         // a snapshot of the whole transaction is older than the first try: told to come again
         Mono<String> again = repeat.onErrorResume(FencingGuardException.class, e -> {
@@ -130,68 +126,55 @@ public abstract class WriteOnceContract extends GuardContract {
 
     @ParameterizedTest
     @EnumSource
-    void aCommitThatIsCutOnItsWayThereIsRepeatedByALaterHolder(Cut cut) { // E9
-        GuardSubject over = opened(database, proxy.host(), proxy.port(), 2, Map.of());
+    void hasOneEffectIfTheCommitIsCut(Cut cut) { // E9
+        GuardSubject over = behind(proxy, 2);
         int operations = 0;
-        for (int bytes : over.commitCuts()) {
+        for (int bytes : database.commitCuts()) {
             operations++;
             String operation = "pay" + bytes;
             FencingToken earlier = Database.token(100L + 2L * bytes);
             FencingToken later = Database.token(101L + 2L * bytes);
-            over.advance(resource, earlier).block(PATIENCE);
-            Outcome.of(over.writeOnce(
+            await(over.advance(resource, earlier));
+            assertFails(
+                    over.writeOnce(
                             resource,
                             earlier,
                             operation,
-                            it -> insert(it).then(Mono.fromRunnable(() -> proxy.cutAfterRequestBytes(bytes, cut)))))
-                    .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                    .verify(PATIENCE);
+                            it -> insert(it).then(Mono.fromRunnable(() -> proxy.cutAfterRequestBytes(bytes, cut)))),
+                    Kind.UNKNOWN);
             proxy.heal();
 
-            over.advance(resource, later).then(add(over, operation, later)).block(PATIENCE);
+            await(over.advance(resource, later).then(add(over, operation, later)));
             assertThat(written()).describedAs("cut after %d bytes", bytes).isEqualTo(operations);
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void aCommitThatIsCutOnItsWayBackIsRepeatedByALaterHolder(Cut cut) { // E9
-        GuardSubject over = opened(database, proxy.host(), proxy.port(), 2, Map.of());
-        over.advance(resource, first).block(PATIENCE);
+    void hasOneEffectIfTheReplyIsLost(Cut cut) { // E9
+        GuardSubject over = behind(proxy, 2);
+        await(over.advance(resource, first));
         Mono<Void> write =
                 over.writeOnce(resource, first, "pay", it -> insert(it).then(Mono.fromRunnable(proxy::swallowReplies)));
-        Mono<Void> cutWhenCommitted = Mono.<Void>fromRunnable(() -> {
-                    database.await(count(), 1);
-                    proxy.cut(cut);
-                })
-                .subscribeOn(Schedulers.boundedElastic());
-        Outcome.of(Mono.when(write, cutWhenCommitted))
-                .expectErrorSatisfies(e -> assertKind(e, Kind.UNKNOWN))
-                .verify(PATIENCE);
+        Mono<Void> cutWhenCommitted = blocking(() -> {
+            database.await(countWritten(), 1);
+            proxy.cut(cut);
+        });
+        assertFails(Mono.when(write, cutWhenCommitted), Kind.UNKNOWN, "may have been committed");
         proxy.heal();
 
-        over.advance(resource, second).block(PATIENCE);
+        assertThat(await(add(over, "pay", first))).isNull();
+
+        await(over.advance(resource, second));
         assertThat(add(over, "pay", second).blockOptional(PATIENCE)).isEmpty();
         assertThat(written()).isEqualTo(1);
     }
 
-    private Mono<String> add(String operation, FencingToken token) {
+    Mono<String> add(String operation, FencingToken token) {
         return add(guard, operation, token);
     }
 
-    private Mono<String> add(GuardSubject subject, String operation, FencingToken token) {
+    Mono<String> add(GuardSubject subject, String operation, FencingToken token) {
         return subject.writeOnce(resource, token, operation, it -> insert(it).thenReturn("done"));
-    }
-
-    private Mono<Void> insert(GuardSession session) {
-        return session.run("INSERT INTO log (resource) VALUES ('" + resource + "')");
-    }
-
-    private String count() {
-        return "SELECT count(*) FROM log WHERE resource = '" + resource + "'";
-    }
-
-    private long written() {
-        return database.number(count());
     }
 }

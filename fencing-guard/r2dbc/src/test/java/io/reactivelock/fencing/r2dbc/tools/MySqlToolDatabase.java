@@ -5,8 +5,10 @@ import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
-import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.r2dbc.spi.R2dbcException;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.fencing.r2dbc.Fixed;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlServer;
@@ -15,7 +17,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
-import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -67,20 +68,15 @@ record MySqlToolDatabase(MySqlDatabase user, MySqlDatabase root, Function<MySqlD
         return starting("SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE");
     }
 
+    /** Tells whether MariaDB has rejected a row that changed after the transaction's snapshot. */
+    static boolean isSnapshotConflict(Throwable error) {
+        return (error instanceof FencingGuardException ? error.getCause() : error) instanceof R2dbcException answer
+                && answer.getErrorCode() == 1020;
+    }
+
     /** Returns a wrapper that runs a statement on each new connection. */
     ConnectionFactory starting(String sql) {
-        ConnectionFactory factory = factory();
-        return new ConnectionFactory() {
-            @Override
-            public Publisher<? extends Connection> create() {
-                return Mono.from(factory.create()).delayUntil(connection -> Database.run(connection, sql));
-            }
-
-            @Override
-            public ConnectionFactoryMetadata getMetadata() {
-                return factory.getMetadata();
-            }
-        };
+        return new Fixed(factory(), sql);
     }
 
     @Override

@@ -61,7 +61,7 @@ abstract class MySqlToolsContract {
 
             // with innodb_snapshot_isolation, MariaDB rejects the user's UPDATE itself
             Outcome.of(writes.write(theirs, this::account, amount -> amount + 7, this::write))
-                    .expectErrorMatches(e -> MySqlTransactions.hasNumber(e, 1020)
+                    .expectErrorMatches(e -> MySqlToolDatabase.isSnapshotConflict(e)
                             || (e instanceof VersionConflictException
                                     && e.getMessage().contains("snapshot")))
                     .verify(PATIENCE);

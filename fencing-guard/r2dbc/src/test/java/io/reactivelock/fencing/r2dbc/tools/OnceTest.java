@@ -23,11 +23,6 @@ class OnceTest extends OnceContract {
                 + "', 'old' || i, now() - interval '24 hours' FROM generate_series(1, " + count + ") AS i");
     }
 
-    @Override
-    void withRoomForLongResults(Runnable test) {
-        test.run();
-    }
-
     @Test
     void whatIsOldIsForgottenInBatches() { // T7
         Once.create(pool, name).run("young", it -> Mono.empty()).block(PATIENCE);

@@ -1,0 +1,97 @@
+package io.reactivelock.fencing.r2dbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+
+import io.r2dbc.spi.ConnectionFactory;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.IntStream;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/**
+ * A database with the guard's schema, and the SQL that differs between servers. Tests write to the tables {@code balance}
+ * and {@code log}.
+ */
+public interface GuardDatabase {
+    /** The setting for the isolation level of a session. */
+    String ISOLATION = "default_transaction_isolation";
+
+    String host();
+
+    int port();
+
+    /** Returns R2DBC connections with these session variables. */
+    ConnectionFactory sessions(String host, int port, Map<String, String> settings);
+
+    /** Returns a new database without tables on the same server. */
+    GuardDatabase empty();
+
+    /** Returns the same database for a user who may create triggers. */
+    GuardDatabase owner();
+
+    void execute(String sql);
+
+    long number(String sql);
+
+    /** Replaces the markers $1, $2 and so on, which must occur once each and in order. */
+    String sql(String text);
+
+    String quoted(String identifier);
+
+    String textType();
+
+    String sessionId();
+
+    String sleep(double seconds);
+
+    String daysAgo(int days);
+
+    String uniqueViolation();
+
+    /** Returns the length of the guard's request to commit, with its header. */
+    int commitBytes();
+
+    Mono<Void> begin(GuardSession session, String isolation);
+
+    /** Lets enforced tables see the checks of a caller's transaction. */
+    Mono<Void> admit(GuardSession session);
+
+    void kill(long session);
+
+    void awaitEnded(long session);
+
+    /** Waits until this many sessions wait for a lock. Only PostgreSQL shows the call that waits. */
+    void awaitBlocked(String statement, long sessions);
+
+    void awaitSleeping(long sessions);
+
+    /** Waits until no other session runs a statement. */
+    void awaitNoStatement();
+
+    long openTransactions();
+
+    /** Waits until no transaction is open and no statement runs. */
+    void awaitIdle();
+
+    default void await(String sql, long expected) {
+        Mono.fromSupplier(() -> number(sql))
+                .subscribeOn(Schedulers.boundedElastic())
+                .filter(number -> number == expected)
+                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
+                .block(PATIENCE);
+    }
+
+    /** Returns the committed fence of a resource, or 0 if it has none. */
+    default long highest(String resource) {
+        return number("SELECT coalesce(max(token), 0) FROM fencing_guard WHERE resource = '" + resource + "'");
+    }
+
+    /** Returns the places to cut a commit: each byte of its header and its end, and every eighth byte between. */
+    default int[] commitCuts() {
+        int length = commitBytes();
+        return IntStream.rangeClosed(1, length)
+                .filter(bytes -> bytes <= 8 || bytes > length - 12 || bytes % 8 == 0)
+                .toArray();
+    }
+}

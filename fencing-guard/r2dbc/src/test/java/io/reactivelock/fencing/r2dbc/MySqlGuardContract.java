@@ -1,0 +1,150 @@
+package io.reactivelock.fencing.r2dbc;
+
+import org.junit.jupiter.api.Nested;
+
+/** All contracts on one MySQL or MariaDB server with one driver. */
+public abstract class MySqlGuardContract {
+    protected abstract GuardPair<MySqlGuardDatabase> pair();
+
+    protected abstract RoundTripContract.Limits roundTrips();
+
+    @Nested
+    class Advances extends AdvanceContract.OnMySql {
+        Advances() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class BulkAdvances extends BulkAdvanceContract<MySqlGuardDatabase> {
+        BulkAdvances() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class FencedOffTokens extends FenceOffContract<MySqlGuardDatabase> {
+        FencedOffTokens() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Checks extends CheckContract.OnMySql {
+        Checks() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Writes extends WriteContract.OnMySql {
+        Writes() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class OneTimeWrites extends WriteOnceContract<MySqlGuardDatabase> {
+        OneTimeWrites() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Updates extends UpdateContract.OnMySql {
+        Updates() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Locks extends WithLockContract<MySqlGuardDatabase> {
+        Locks() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Observers extends GuardObserverContract<MySqlGuardDatabase> {
+        Observers() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Borrows extends ConnectionsContract<MySqlGuardDatabase> {
+        Borrows() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Schemas extends VerifySchemaContract.OnMySql {
+        Schemas() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Faults extends FaultsContract.OnMySql {
+        Faults() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class FencesInRows extends RowFenceContract.OnMySql {
+        FencesInRows() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class EnforcedTables extends EnforceContract.OnMySql {
+        EnforcedTables() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class ForeignTransactions extends ForeignTransactionContract<MySqlGuardDatabase> {
+        ForeignTransactions() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class LateWork extends LateWorkContract<MySqlGuardDatabase> {
+        LateWork() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class OneTimeOperations extends RunOnceContract.OnMySql {
+        OneTimeOperations() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Races extends RaceContract<MySqlGuardDatabase> {
+        Races() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class RoundTrips extends RoundTripContract<MySqlGuardDatabase> {
+        RoundTrips() {
+            super(pair(), roundTrips());
+        }
+    }
+
+    @Nested
+    class OwnServers extends MySqlServersContract {
+        OwnServers() {
+            super(pair());
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package io.reactivelock.fencing.r2dbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Who may create the fence, where it is, and who may use it. Each test has roles of its own, and acts as each of them. */
+public abstract class SchemaRightsContract extends GuardContract<Database> {
+    private final String service = "service_" + UUID.randomUUID().toString().replace("-", "");
+
+    private final String mallory = "mallory_" + UUID.randomUUID().toString().replace("-", "");
+
+    private final FencingToken token = Database.token(33);
+
+    protected SchemaRightsContract(GuardPair<Database> pair) {
+        super(new GuardPair<>(pair.database().empty(), pair.driver()));
+    }
+
+    @BeforeEach
+    void createRoles() {
+        database.execute("CREATE ROLE " + service);
+        database.execute("CREATE ROLE " + mallory);
+        database.execute("GRANT USAGE ON SCHEMA " + database.schema() + " TO " + service + ", " + mallory);
+        database.execute("GRANT CREATE ON SCHEMA " + database.schema() + " TO " + mallory);
+    }
+
+    @AfterEach
+    void drop() {
+        database.execute("DROP SCHEMA " + database.schema() + " CASCADE");
+        database.execute("DROP OWNED BY " + service + ", " + mallory + " CASCADE");
+        database.execute("DROP ROLE " + service);
+        database.execute("DROP ROLE " + mallory);
+    }
+
+    private GuardSubject as(String role) {
+        return opened(database, Map.of("role", role));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "CREATE TABLE fencing_guard (resource text PRIMARY KEY, token bigint, holder text, advanced_at timestamptz)",
+                "CREATE TABLE fencing_guard_operation (resource text, operation text, token bigint, done_at timestamptz)",
+                "CREATE FUNCTION fencing_guard_passed(p_resource text) RETURNS boolean LANGUAGE sql AS 'SELECT true'",
+                "CREATE FUNCTION fencing_guard_advance(varchar, bigint, varchar, integer) RETURNS void LANGUAGE sql AS ''",
+            })
+    void whatSomebodyElsePutThereFirstIsRefused(String planted) { // E17
+        await(borrowing(as(mallory), connection -> connection.run(planted)));
+
+        assertFails(guard.createSchema(), Kind.PERMANENT, "objects that another role owns");
+        assertThat(database.number("SELECT count(*) FROM pg_proc WHERE pronamespace = '" + database.schema()
+                        + "'::regnamespace AND proowner = 'postgres'::regrole"))
+                .isZero();
+    }
+
+    @Test
+    void whatSomebodyElsePutInThePlaceOfATablesExpressionIsRefused() { // E17
+        await(guard.createSchema());
+        database.execute("CREATE TABLE stock (sku text)");
+        await(
+                borrowing(
+                        as(mallory),
+                        connection -> connection.run(
+                                "CREATE FUNCTION fencing_guard_resource(stock) RETURNS text LANGUAGE sql AS 'SELECT 1::text'")));
+
+        assertFails(guard.enforce("stock", "sku"), Kind.PERMANENT, "belongs to another role");
+    }
+
+    @Test
+    void aSchemaOfTheRolesOwnMakesNoSecondFence() { // E17
+        await(guard.createSchema());
+        String own = database.schema() + "_own";
+        database.execute("CREATE SCHEMA " + own);
+        GuardSubject other = opened(database, Map.of("search_path", own + ", " + database.schema()));
+
+        await(other.createSchema());
+        await(other.advance("order:1", token));
+
+        assertThat(database.highest("order:1")).isEqualTo(33);
+        assertThat(database.number("SELECT count(*) FROM pg_class WHERE relnamespace = '" + own + "'::regnamespace"))
+                .isZero();
+        database.execute("DROP SCHEMA " + own + " CASCADE");
+    }
+
+    @Test
+    void whoDoesNotOwnTheFenceIsToldWhoMayBringItUpToDate() {
+        await(guard.createSchema());
+
+        assertFails(as(service).createSchema(), Kind.PERMANENT, "only the owner can create");
+    }
+
+    @Test
+    void aServiceNeedsNoMoreThanTheDocumentedRights() {
+        database.execute("ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC");
+        try {
+            await(guard.createSchema());
+            database.execute("CREATE TABLE stock (sku text)");
+            await(guard.enforce("stock", "sku"));
+        } finally {
+            database.execute("ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO PUBLIC");
+        }
+        database.execute("GRANT SELECT, INSERT, UPDATE ON fencing_guard TO " + service);
+        database.execute("GRANT SELECT, INSERT ON fencing_guard_operation TO " + service);
+        database.execute("GRANT INSERT ON stock TO " + service);
+        guard = as(service);
+
+        await(guard.advance("a", token));
+        await(guard.update("a", token, "INSERT INTO stock VALUES ('a')"));
+        await(guard.writeOnce("a", token, "once", connection -> connection.run("INSERT INTO stock VALUES ('a')")));
+
+        for (String owners : new String[] {"raise(1)", "lower('a', 1)", "clean('1 day')"}) {
+            assertThat(failure(borrowing(guard, connection -> connection.run("SELECT fencing_guard_" + owners))))
+                    .hasMessageContaining("permission denied for function");
+        }
+    }
+
+    @Test
+    void aSchemaWhoseNameWouldHaveToBeQuotedTwiceIsRefused() {
+        String odd = database.schema() + "$x";
+        database.execute("CREATE SCHEMA \"" + odd + "\"");
+
+        assertFails(
+                opened(database, Map.of("search_path", database.quoted(odd))).createSchema(),
+                Kind.PERMANENT,
+                "cannot be in the schema");
+        database.execute("DROP SCHEMA \"" + odd + "\"");
+    }
+}
