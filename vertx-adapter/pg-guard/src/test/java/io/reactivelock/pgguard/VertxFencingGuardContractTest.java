@@ -127,11 +127,6 @@ class VertxFencingGuardContractTest {
         Faults() {
             super(plain);
         }
-
-        @Override
-        protected boolean closesAfterFailedWork() {
-            return true;
-        }
     }
 
     @Nested
@@ -221,6 +216,13 @@ class VertxFencingGuardContractTest {
     @Nested
     class VertxFeatures extends VertxContract<Database> {
         VertxFeatures() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Handles extends VertxHandleContract<Database> {
+        Handles() {
             super(plain);
         }
     }

@@ -51,4 +51,11 @@ abstract class VertxOnMySql extends MySqlGuardContract {
             super(pair());
         }
     }
+
+    @Nested
+    class Handles extends VertxHandleContract<MySqlGuardDatabase> {
+        Handles() {
+            super(pair());
+        }
+    }
 }

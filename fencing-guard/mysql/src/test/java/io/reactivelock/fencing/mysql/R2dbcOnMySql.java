@@ -4,6 +4,7 @@ import io.reactivelock.fencing.r2dbc.GuardPair;
 import io.reactivelock.fencing.r2dbc.MySqlGuardContract;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.fencing.r2dbc.R2dbcContract;
+import io.reactivelock.fencing.r2dbc.R2dbcHandleContract;
 import io.reactivelock.fencing.r2dbc.R2dbcSubject;
 import io.reactivelock.fencing.r2dbc.RoundTripContract;
 import io.reactivelock.testservers.MySqlDatabase;
@@ -45,6 +46,13 @@ abstract class R2dbcOnMySql extends MySqlGuardContract {
     @Nested
     class R2dbcFeatures extends R2dbcContract.OnMySql {
         R2dbcFeatures() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class Handles extends R2dbcHandleContract<MySqlGuardDatabase> {
+        Handles() {
             super(pair());
         }
     }

@@ -359,12 +359,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
                     "25006");
 
             await(single.write(resource, first, this::insert));
-            assertThat(proxy.accepted()).isEqualTo(closesAfterFailedWork() ? 2 : 1);
-        }
-
-        /** Tells whether the guard cannot cancel failed work, and therefore closes its connection. */
-        protected boolean closesAfterFailedWork() {
-            return false;
+            assertThat(proxy.accepted()).isOne();
         }
     }
 
