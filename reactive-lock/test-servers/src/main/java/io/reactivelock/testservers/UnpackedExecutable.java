@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.regex.Pattern;
 
 /**
@@ -17,20 +16,19 @@ final class UnpackedExecutable {
     /** ETXTBSY, as Java 17 and Java 25 report it. The text after the number depends on the locale. */
     private static final Pattern BUSY = Pattern.compile("error(=|: )26\\b");
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    /** Each attempt starts a process, so a slow machine waits longer. */
+    private static final int ATTEMPTS = 50_000;
 
     private UnpackedExecutable() {}
 
     /** Waits until the file can run, and returns its output for {@code --version}. */
     static String awaitRunnable(Path file) throws IOException {
         ProcessBuilder version = new ProcessBuilder(file.toString(), "--version").redirectErrorStream(true);
-        long start = System.nanoTime();
-        while (true) {
+        for (int attempt = 1; ; attempt++) {
             try (InputStream output = version.start().getInputStream()) {
                 return new String(output.readAllBytes(), UTF_8);
             } catch (IOException e) {
-                if (!BUSY.matcher(String.valueOf(e.getMessage())).find()
-                        || System.nanoTime() - start > PATIENCE.toNanos()) {
+                if (!BUSY.matcher(String.valueOf(e.getMessage())).find() || attempt == ATTEMPTS) {
                     throw e;
                 }
             }
