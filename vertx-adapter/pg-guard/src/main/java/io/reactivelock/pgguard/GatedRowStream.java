@@ -26,7 +26,7 @@ final class GatedRowStream<T> implements RowStream<T> {
         this.rows = rows;
         this.gate = gate;
         rows.exceptionHandler(error -> ended(onError, error));
-        rows.endHandler(nothing -> ended(onEnd, nothing));
+        rows.endHandler(nothing -> ended(onEnd, null));
     }
 
     /** Holds the monitor, so that no close comes between the admission and the first fetch. */
@@ -53,7 +53,7 @@ final class GatedRowStream<T> implements RowStream<T> {
         }
     }
 
-    private <E> void ended(@Nullable Handler<E> handler, E event) {
+    private <E> void ended(@Nullable Handler<E> handler, @Nullable E event) {
         end(reading.getAndSet(null));
         if (handler != null) {
             handler.handle(event);

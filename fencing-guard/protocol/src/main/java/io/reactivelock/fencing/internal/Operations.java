@@ -31,6 +31,8 @@ interface Operations {
     }
 
     /**
+     * The state in which a call finds its operation.
+     *
      * @param isFirst whether the operation still has to run
      * @param result the stored result of an operation that is already done
      */

@@ -30,9 +30,6 @@ public final class RecordedBinds implements Statement {
 
     private static final Pattern NUMBERED = Pattern.compile("[$][0-9]{1,5}");
 
-    /** Leaves the complaint about a missing value to the driver. */
-    private static final Bind UNBOUND = (statement, index) -> {};
-
     private final Update update;
     private final List<Bind> binds;
     private final List<Bind> named = new ArrayList<>(0);
@@ -43,7 +40,7 @@ public final class RecordedBinds implements Statement {
 
     private RecordedBinds(Update update) {
         this.update = update;
-        this.binds = new ArrayList<>(Collections.nCopies(Math.max(0, update.parameters()), UNBOUND));
+        this.binds = new ArrayList<>(Collections.nCopies(Math.max(0, update.parameters()), RecordedBinds::leaveUnbound));
     }
 
     /** Calls the user's function for each subscription, and sends the statement with its values. */
@@ -98,6 +95,9 @@ public final class RecordedBinds implements Statement {
         throw new IllegalStateException("bind must return the statement without executing it");
     }
 
+    /** Leaves the complaint about a missing value to the driver. */
+    private static void leaveUnbound(Statement statement, int index) {}
+
     private boolean isCounted() {
         return update.parameters() != Update.UNCOUNTED;
     }
@@ -113,7 +113,7 @@ public final class RecordedBinds implements Statement {
                     + " parameters, so index " + index + " is out of range");
         }
         while (binds.size() <= index) {
-            binds.add(UNBOUND);
+            binds.add(RecordedBinds::leaveUnbound);
         }
         binds.set(index, bind);
         return this;

@@ -20,6 +20,7 @@ final class ReplyReader {
     private final List<List<@Nullable Object>> rows = new ArrayList<>();
     private final List<Reply.Notice> notices = new ArrayList<>();
     private long count = -1;
+    private boolean hasResult;
     private @Nullable Throwable error;
 
     private ReplyReader(boolean isMySql) {
@@ -30,13 +31,15 @@ final class ReplyReader {
     static Mono<Reply> read(Statement statement, boolean isMySql) {
         ReplyReader reader = new ReplyReader(isMySql);
         return Flux.from(statement.execute())
+                .doOnNext(result -> reader.hasResult = true)
                 .concatMap(result -> result.filter(reader::isRow).map(reader::add))
                 .then(Mono.defer(reader::reply));
     }
 
     private boolean isRow(Result.Segment segment) {
         if (segment instanceof Result.UpdateCount written) {
-            count = written.value();
+            // on PostgreSQL, the counts before the last are those of the guard's own statements
+            count = written.value() + (isMySql ? Math.max(count, 0) : 0);
         } else if (segment instanceof Result.Message message) {
             if (!isMySql && !PostgresMessages.isError(message)) {
                 notices.add(new Reply.Notice(message.sqlState(), PostgresMessages.routine(message), message.message()));
@@ -63,6 +66,8 @@ final class ReplyReader {
     }
 
     private Mono<Reply> reply() {
-        return error == null ? Mono.just(new Reply(rows, count, notices)) : Mono.error(error);
+        // r2dbc-mariadb has no count for a statement that returns rows
+        long written = isMySql && hasResult && count < 0 ? rows.size() : count;
+        return error == null ? Mono.just(new Reply(rows, written, notices)) : Mono.error(error);
     }
 }
