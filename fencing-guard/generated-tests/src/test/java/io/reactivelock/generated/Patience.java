@@ -13,6 +13,9 @@ import reactor.core.publisher.Mono;
 public final class Patience {
     public static final Duration LIMIT = Duration.ofSeconds(Long.getLong("reactivelock.patience", 120));
 
+    /** A lease time that no run reaches. */
+    public static final Duration LEASE = LIMIT.multipliedBy(10);
+
     /** Timeouts beyond the limit, so that no timer of the guard decides a result. */
     public static final FencingGuardOptions OPTIONS = FencingGuardOptions.defaults()
             .replyTimeout(LIMIT.multipliedBy(3))

@@ -60,9 +60,7 @@ final class Fuzzer implements AutoCloseable {
     /** Returns the settings of a session that change how its server reads a statement. */
     private static List<String> settings(Server server) {
         if (server == Server.POSTGRESQL) {
-            return List.of(
-                    "SET standard_conforming_strings = on",
-                    "SET standard_conforming_strings = off; SET escape_string_warning = off");
+            return List.of("SET standard_conforming_strings = on", "SET standard_conforming_strings = off");
         }
         return Stream.concat(
                         Stream.of("STRICT_ALL_TABLES", "NO_BACKSLASH_ESCAPES", "ANSI", "HIGH_NOT_PRECEDENCE"),

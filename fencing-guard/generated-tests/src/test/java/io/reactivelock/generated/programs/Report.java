@@ -1,0 +1,10 @@
+package io.reactivelock.generated.programs;
+
+import java.util.Set;
+
+/**
+ * The result of one run.
+ *
+ * @param strayWrite whether the program tried to write after the end of its work
+ */
+record Report(Set<Fault> faults, Outcome outcome, boolean strayWrite, String evidence) {}

@@ -1,0 +1,28 @@
+package io.reactivelock.generated.programs;
+
+import java.util.List;
+import java.util.Map;
+import reactor.core.publisher.Mono;
+
+/** An application on one client library, with a pool of one connection. A further library needs only this. */
+interface Target extends AutoCloseable {
+    Mono<Void> createSchema();
+
+    Map<String, EntryPoint> entryPoints();
+
+    /** Returns the control: a checked transaction whose work gets the driver's own connection. */
+    EntryPoint withoutHandle();
+
+    /** Waits until the pool's connection is free and has answered all earlier requests. */
+    Mono<Void> drain();
+
+    List<Style> styles();
+
+    List<Form> forms();
+
+    /** Tells whether a caller can cancel. Otherwise it gives up by failing its work. */
+    boolean canCancel();
+
+    @Override
+    void close();
+}
