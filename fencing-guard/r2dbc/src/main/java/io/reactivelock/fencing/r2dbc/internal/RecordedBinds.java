@@ -40,7 +40,8 @@ public final class RecordedBinds implements Statement {
 
     private RecordedBinds(Update update) {
         this.update = update;
-        this.binds = new ArrayList<>(Collections.nCopies(Math.max(0, update.parameters()), RecordedBinds::leaveUnbound));
+        this.binds =
+                new ArrayList<>(Collections.nCopies(Math.max(0, update.parameters()), RecordedBinds::leaveUnbound));
     }
 
     /** Calls the user's function for each subscription, and sends the statement with its values. */
