@@ -57,15 +57,22 @@ final class Campaign {
                 servers -> {
                     progress.accept(topology + ": " + servers.description());
                     return Mono.usingWhen(
-                            Mono.fromSupplier(
-                                    () -> new TopologyRun(plan, tally, servers, directory, processes, spans, progress)),
-                            run -> run.play(deadlineNanos),
-                            TopologyRun::close);
+                            PaymentService.start(),
+                            payments -> play(servers, payments, directory, deadlineNanos),
+                            PaymentService::close);
                 },
                 servers -> blocking(() -> {
                     servers.close();
                     return servers;
                 }));
+    }
+
+    private Mono<Void> play(FaultyServers servers, PaymentService payments, Path directory, long deadlineNanos) {
+        return Mono.usingWhen(
+                blocking(() ->
+                        new TopologyRun(plan, tally, servers, payments.port(), directory, processes, spans, progress)),
+                run -> run.play(deadlineNanos),
+                TopologyRun::close);
     }
 
     private static <T> Mono<T> blocking(Callable<T> work) {

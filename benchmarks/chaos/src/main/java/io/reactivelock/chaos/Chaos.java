@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
         usageHelpAutoWidth = true,
         description =
                 "Runs processes that write through lock and guard while servers, networks, clocks and the processes"
-                        + " themselves fail. Then checks their histories for lost or stale writes.",
+                        + " themselves fail. Then checks their histories for lost, stale or late writes.",
         exitCodeListHeading = "%nExit code:%n",
         exitCodeList = {
             "0:no violation was found",

@@ -6,13 +6,12 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryOptions;
-import io.r2dbc.spi.R2dbcNonTransientResourceException;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.Wrapped;
-import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -20,7 +19,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A pool of connections, and statements outside of the guard. Every wait is bounded, for replies get lost here. */
-final class ChaosDatabase {
+final class ChaosDatabase implements Statements {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
     private final ConnectionPool pool;
@@ -57,6 +56,20 @@ final class ChaosDatabase {
         return pool;
     }
 
+    @Override
+    public Mono<Long> execute(String sql, List<Object> parameters) {
+        return update(sql, bind(parameters));
+    }
+
+    static UnaryOperator<Statement> bind(List<Object> parameters) {
+        return statement -> {
+            for (int i = 0; i < parameters.size(); i++) {
+                statement.bind(i, parameters.get(i));
+            }
+            return statement;
+        };
+    }
+
     Mono<Long> update(String sql, UnaryOperator<Statement> bind) {
         return use(connection -> update(connection, sql, bind));
     }
@@ -87,8 +100,6 @@ final class ChaosDatabase {
                                         .timeout(replyTimeout)
                                         .onErrorResume(TimeoutException.class, late -> closeBare(connection, late)),
                                 connection -> Mono.from(connection.close()).timeout(replyTimeout))
-                        // r2dbc-mysql passes on the failure of its socket as it is
-                        .onErrorMap(IOException.class, R2dbcNonTransientResourceException::new)
                         .toFuture(),
                 true);
     }

@@ -5,6 +5,9 @@ import io.reactivelock.LockException;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
+import io.vertx.core.VertxException;
+import io.vertx.sqlclient.DatabaseException;
+import java.io.IOException;
 import java.util.concurrent.TimeoutException;
 
 /** Classifies failures. */
@@ -22,6 +25,10 @@ final class ChaosFailures {
         return failure instanceof LockException
                 || failure instanceof FencingException
                 || failure instanceof R2dbcException
+                || failure instanceof DatabaseException
+                || failure instanceof VertxException
+                // Vert.x and r2dbc-mysql pass on the failure of a socket as it is
+                || failure instanceof IOException
                 || failure instanceof TimeoutException;
     }
 }

@@ -21,6 +21,10 @@ import tools.jackson.databind.json.JsonMapper;
  * @param lostUpdatesUnguarded the same with the lock alone
  * @param lostUpdatesCheckThenWrite the same with a check of the fence before the write
  * @param lostUpdatesNoAdvance the same with a guard that sees the token only at the write
+ * @param transactionsR2dbc acknowledged transactions over R2DBC
+ * @param transactionsVertx the same over Vert.x
+ * @param partialTransactions guarded transactions of which the database has only a part
+ * @param partialTransactionsLateStatements the same with a connection that accepts statements after the transaction
  * @param duplicateTokensAccepted accepted writes of two holders with the same token
  * @param orphanLocks locks that stayed taken without a holder
  * @param beliefOverlaps how often two holders believed at the same time that they held a lock
@@ -42,6 +46,10 @@ record ChaosReport(
         long lostUpdatesUnguarded,
         long lostUpdatesCheckThenWrite,
         long lostUpdatesNoAdvance,
+        long transactionsR2dbc,
+        long transactionsVertx,
+        long partialTransactions,
+        long partialTransactionsLateStatements,
         long duplicateTokensAccepted,
         long orphanLocks,
         long beliefOverlaps,
@@ -71,10 +79,16 @@ record ChaosReport(
         Map<String, Long> faults = tally.faults();
         List<String> reasons = new ArrayList<>();
         for (WriteProtection protection : tally.unharmed()) {
-            reasons.add("the control " + protection + " lost no update");
+            reasons.add("the control " + protection + " took no harm");
         }
         if (tally.counted(CountedEvent.STALE_ATTEMPTED) == 0) {
             reasons.add("no stale write was tried");
+        }
+        if (tally.counted(CountedEvent.R2DBC_TRANSACTIONS) == 0) {
+            reasons.add("no transaction over R2DBC was acknowledged");
+        }
+        if (tally.counted(CountedEvent.VERTX_TRANSACTIONS) == 0) {
+            reasons.add("no transaction over Vert.x was acknowledged");
         }
         if (rate < plan.minRate()) {
             reasons.add("fewer than " + plan.minRate() + " operations per second");
@@ -98,6 +112,10 @@ record ChaosReport(
                 tally.lostUpdates(WriteProtection.UNGUARDED),
                 tally.lostUpdates(WriteProtection.CHECK_THEN_WRITE),
                 tally.lostUpdates(WriteProtection.NO_ADVANCE),
+                tally.counted(CountedEvent.R2DBC_TRANSACTIONS),
+                tally.counted(CountedEvent.VERTX_TRANSACTIONS),
+                tally.broken(HistoryRule.WHOLE_TRANSACTIONS),
+                tally.partialOfControl(),
                 tally.duplicateTokens(),
                 tally.broken(HistoryRule.NO_ORPHAN),
                 tally.broken(HistoryRule.ONE_BELIEVER),
@@ -147,6 +165,9 @@ record ChaosReport(
                         "updates lost: guarded " + lostUpdates + "; lock alone " + lostUpdatesUnguarded
                                 + ", check then write " + lostUpdatesCheckThenWrite + ", no advance "
                                 + lostUpdatesNoAdvance,
+                        "transactions: R2DBC " + transactionsR2dbc + ", Vert.x " + transactionsVertx,
+                        "partial transactions: guarded " + partialTransactions + "; late statements "
+                                + partialTransactionsLateStatements,
                         "duplicate tokens accepted " + duplicateTokensAccepted + ", overlaps of belief "
                                 + beliefOverlaps,
                         "cancels " + cancels + ", orphan locks " + orphanLocks,
@@ -156,6 +177,6 @@ record ChaosReport(
                         verdict,
                         isVoid
                                 ? "The run is void: " + String.join("; ", voidBecause) + "."
-                                : "The controls lost updates, so this run could have found a violation.");
+                                : "The controls took harm, so this run could have found a violation.");
     }
 }

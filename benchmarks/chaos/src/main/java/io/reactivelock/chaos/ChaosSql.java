@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * The statements that differ between the servers with the data.
  *
- * @param schema creates the table of {@link Table}, and the trigger that logs its writes
+ * @param schema creates the tables of {@link Table}, and the trigger that logs their writes
  * @param insert creates a resource's row unless it exists
  * @param endStatements ends every statement and transaction of the workers, and waits for that
  * @param ageInNanos the time since a logged write
@@ -19,6 +19,10 @@ record ChaosSql(
         String ageInNanos,
         String locksHeld,
         boolean numbered) {
+    private static final String STEPS = """
+            CREATE TABLE chaos_step (resource VARCHAR(100) NOT NULL, op BIGINT NOT NULL, step INT NOT NULL,
+              PRIMARY KEY (op, step))""";
+
     static final ChaosSql POSTGRES = new ChaosSql(
             List.of("""
                     -- the server's own log would be full of refused writes
@@ -30,7 +34,7 @@ record ChaosSql(
                       seq_read bigint, token bigint, holder text, op bigint) WITH (fillfactor = 50)""", """
                     CREATE TABLE chaos_history (resource text NOT NULL, seq bigint NOT NULL, seq_read bigint NOT NULL,
                       token bigint NOT NULL, holder text NOT NULL, op bigint NOT NULL,
-                      at timestamptz NOT NULL DEFAULT clock_timestamp())""", """
+                      at timestamptz NOT NULL DEFAULT clock_timestamp())""", STEPS, """
                     CREATE FUNCTION chaos_log() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
                       INSERT INTO chaos_history
                         VALUES (NEW.resource, NEW.seq, NEW.seq_read, NEW.token, NEW.holder, NEW.op);
@@ -51,7 +55,7 @@ record ChaosSql(
                       seq_read BIGINT, token BIGINT, holder VARCHAR(100), op BIGINT)""", """
                     CREATE TABLE chaos_history (resource VARCHAR(100) NOT NULL, seq BIGINT NOT NULL,
                       seq_read BIGINT NOT NULL, token BIGINT NOT NULL, holder VARCHAR(100) NOT NULL,
-                      op BIGINT NOT NULL, at DATETIME(6) NOT NULL)""", """
+                      op BIGINT NOT NULL, at DATETIME(6) NOT NULL)""", STEPS, """
                     CREATE TRIGGER chaos_log AFTER UPDATE ON chaos_state FOR EACH ROW INSERT INTO chaos_history
                       VALUES (NEW.resource, NEW.seq, NEW.seq_read, NEW.token, NEW.holder, NEW.op,
                         UTC_TIMESTAMP(6))""", """

@@ -26,6 +26,7 @@ final class ChaosTally {
     private long acknowledged;
     private long refused;
     private long duplicateTokens;
+    private long partialOfControl;
     private long workersReplaced;
 
     /** Adds what a worker recorded. */
@@ -64,6 +65,7 @@ final class ChaosTally {
     synchronized void checked(SpanChecker checker, FaultProfile profile) {
         spans.merge(profile, 1L, Long::sum);
         duplicateTokens += checker.duplicateTokens();
+        partialOfControl += checker.partialOfControl();
         for (WriteProtection protection : WriteProtection.values()) {
             lostUpdates.merge(protection, checker.lostUpdates(protection), Long::sum);
         }
@@ -91,11 +93,19 @@ final class ChaosTally {
         return lostUpdates.getOrDefault(protection, 0L);
     }
 
-    /** Returns the controls that have lost no update so far. */
+    /** Returns the controls that have taken no harm so far. */
     synchronized List<WriteProtection> unharmed() {
-        return Stream.of(WriteProtection.UNGUARDED, WriteProtection.CHECK_THEN_WRITE, WriteProtection.NO_ADVANCE)
-                .filter(protection -> lostUpdates(protection) == 0)
+        return Stream.of(WriteProtection.values())
+                .filter(protection -> switch (protection) {
+                    case GUARDED -> false;
+                    case UNGUARDED, CHECK_THEN_WRITE, NO_ADVANCE -> lostUpdates(protection) == 0;
+                    case LATE_STATEMENTS -> partialOfControl == 0;
+                })
                 .toList();
+    }
+
+    synchronized long partialOfControl() {
+        return partialOfControl;
     }
 
     synchronized long broken(HistoryRule rule) {

@@ -10,7 +10,7 @@ import reactor.core.publisher.Mono;
  * Two holders of one lock, the first of which writes too late: it has read, its lease ends, the second one reads, and
  * only then both write, the first one first. As if its thread was stopped at the worst point, in every round. Where the
  * protection lets its write through, an update is lost, unless a fault ends the round. Nobody else wants the lock, so
- * no luck is needed.
+ * no luck is needed. With {@link WriteProtection#LATE_STATEMENTS}, the second one leaves a part of a transaction.
  */
 final class Control {
     private static final Duration SHORT_LEASE_TIME = Duration.ofMillis(300);
@@ -52,14 +52,14 @@ final class Control {
     private Mono<Void> create(String resource) {
         Mono<Void> created = Table.create(run.clients().database(), resource);
         return protection == WriteProtection.NO_ADVANCE
-                ? created.then(run.clients().guard().advance(resource, LOWEST))
+                ? created.then(run.anyDriver().advance(resource, LOWEST))
                 : created;
     }
 
     /** All that comes before the pause. */
     private Mono<Long> read(RecordedHold hold) {
         return switch (protection) {
-            case GUARDED -> hold.advance().then(hold.read());
+            case GUARDED, LATE_STATEMENTS -> hold.advance().then(hold.read());
             case UNGUARDED, NO_ADVANCE -> hold.read();
             case CHECK_THEN_WRITE ->
                 hold.advance()
@@ -70,17 +70,17 @@ final class Control {
     }
 
     private Mono<Void> write(RecordedHold hold, long seqRead) {
+        ChaosDatabase database = run.clients().database();
         return switch (protection) {
             case GUARDED -> hold.write(seqRead);
             case UNGUARDED, CHECK_THEN_WRITE ->
-                run.clients()
-                        .database()
-                        .update(
-                                Table.update(run.clients().database()),
-                                Table.write(hold.resource(), hold.token(), seqRead, run.nextOp()))
+                database.execute(
+                                database.sql().translate(Table.WRITE),
+                                Table.write(hold.resource(), hold.token(), seqRead, Table.singleOp(run.nextOp())))
                         .then();
+            case LATE_STATEMENTS -> hold.writeLate(seqRead, transaction -> database);
             case NO_ADVANCE ->
-                GuardedWrite.of(run, hold.resource(), hold.token(), seqRead)
+                new GuardedWrite(run, hold.resource(), hold.token(), seqRead)
                         .inTransaction()
                         .then();
         };

@@ -6,6 +6,10 @@ enum CountedEvent {
     READS,
     RELEASES,
     CANCELS,
+    /** Acknowledged transactions over R2DBC. */
+    R2DBC_TRANSACTIONS,
+    /** Acknowledged transactions over Vert.x. */
+    VERTX_TRANSACTIONS,
     /** Writes with a token that the worker knew to be superseded. */
     STALE_ATTEMPTED,
     STALE_ACCEPTED,

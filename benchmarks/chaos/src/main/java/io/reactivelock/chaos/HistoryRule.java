@@ -8,6 +8,8 @@ enum HistoryRule {
     NO_LOST_UPDATE,
     /** Every acknowledged write is in the log, once; no refused one is. */
     LOG_AS_ANSWERED,
+    /** A transaction leaves all of its rows or none, so no statement takes effect after its transaction. */
+    WHOLE_TRANSACTIONS,
     /** A grant that was requested after another had arrived has the higher token. */
     TOKENS_IN_ORDER_OF_GRANTS,
     /** No two holders believe that they hold one lock at the same time. */

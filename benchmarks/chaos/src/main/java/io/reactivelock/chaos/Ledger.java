@@ -60,6 +60,7 @@ final class Ledger {
         return endStatements()
                 .then(execute("TRUNCATE chaos_state"))
                 .then(execute("TRUNCATE chaos_history"))
+                .then(execute("TRUNCATE chaos_step"))
                 .thenMany(Flux.range(0, Load.BUSY))
                 .concatMap(number -> Table.create(database, WriteProtection.GUARDED.resource(span, number)))
                 .then()
@@ -84,6 +85,21 @@ final class Ledger {
                 .collectList()
                 .retryWhen(RETRY)
                 .flatMapIterable(list -> list);
+    }
+
+    /** The transactions of the span that left too few or too many rows. Call it after {@link #writes}. */
+    Mono<List<PartialTransaction>> partialTransactions() {
+        return database.rows(
+                        "SELECT resource, op, COUNT(*) AS found FROM (SELECT resource, op FROM chaos_step"
+                                + " UNION ALL SELECT resource, op FROM chaos_history WHERE op % 2 = 1) AS written"
+                                + " GROUP BY resource, op HAVING COUNT(*) <> " + Table.ROWS_OF_TRANSACTION,
+                        statement -> statement,
+                        row -> new PartialTransaction(
+                                value(row, "resource", String.class),
+                                value(row, "op", Long.class),
+                                value(row, "found", Long.class)))
+                .collectList()
+                .retryWhen(RETRY);
     }
 
     /** Ends what killed workers left running. */

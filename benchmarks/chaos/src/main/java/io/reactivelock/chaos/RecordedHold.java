@@ -5,6 +5,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.StaleTokenException;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import reactor.core.publisher.Mono;
 
 /** One lease from grant to release. Records what its holder does, and for how long it believes that it holds the lock. */
@@ -52,7 +53,7 @@ final class RecordedHold {
     Mono<Void> advance() {
         return Mono.defer(() -> {
                     look();
-                    return run.clients().guard().advance(resource(), token());
+                    return run.anyDriver().advance(resource(), token());
                 })
                 .doOnSuccess(done -> {
                     run.history().count(CountedEvent.ADVANCES);
@@ -73,7 +74,15 @@ final class RecordedHold {
     Mono<Void> write(long seqRead) {
         return Mono.defer(() -> {
             look();
-            return GuardedWrite.of(run, resource(), token(), seqRead).carryOut();
+            return new GuardedWrite(run, resource(), token(), seqRead).carryOut();
+        });
+    }
+
+    /** Runs a transaction that gives up, and then its late statements. See {@link GuardedWrite#withFallback}. */
+    Mono<Void> writeLate(long seqRead, UnaryOperator<Statements> lateConnection) {
+        return Mono.defer(() -> {
+            look();
+            return new GuardedWrite(run, resource(), token(), seqRead).withFallback(lateConnection);
         });
     }
 

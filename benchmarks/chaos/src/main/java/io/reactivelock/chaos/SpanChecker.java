@@ -27,6 +27,7 @@ final class SpanChecker {
     private final Map<String, List<HistoryEntry.Believed>> beliefs = new HashMap<>();
     private final Map<WriteProtection, Long> lostUpdates = new EnumMap<>(WriteProtection.class);
     private long duplicateTokens;
+    private long partialOfControl;
     private @Nullable LoggedWrite before;
 
     /**
@@ -90,6 +91,18 @@ final class SpanChecker {
         }
         if (refused.contains(write.op())) {
             report(HistoryRule.LOG_AS_ANSWERED, "a write was refused and carried out: " + write, write.at());
+        }
+    }
+
+    /** Adds a transaction that the database has only in part. */
+    void partial(PartialTransaction transaction) {
+        if (WriteProtection.of(transaction.resource()) == WriteProtection.LATE_STATEMENTS) {
+            partialOfControl++;
+        } else {
+            report(
+                    HistoryRule.WHOLE_TRANSACTIONS,
+                    "a transaction left neither " + Table.ROWS_OF_TRANSACTION + " rows nor none: " + transaction,
+                    System.nanoTime());
         }
     }
 
@@ -167,6 +180,11 @@ final class SpanChecker {
     /** Returns how many writes with this protection had not read the write before them. */
     long lostUpdates(WriteProtection protection) {
         return lostUpdates.getOrDefault(protection, 0L);
+    }
+
+    /** Returns how many transactions of the control with late statements the database has only in part. */
+    long partialOfControl() {
+        return partialOfControl;
     }
 
     /** Returns how often two holders wrote with the same token. */

@@ -47,6 +47,10 @@ final class SpanRun {
         return random;
     }
 
+    GuardDriver anyDriver() {
+        return clients.drivers().get(random.nextInt(clients.drivers().size()));
+    }
+
     Tokens tokens() {
         return tokens;
     }

@@ -21,7 +21,7 @@ final class StaleWrites {
     private Mono<Void> tryOne() {
         return Mono.justOrEmpty(run.tokens().anySuperseded(run.random())).flatMap(stale -> {
             run.history().count(CountedEvent.STALE_ATTEMPTED);
-            return GuardedWrite.of(run, stale.resource(), stale.token(), 0)
+            return new GuardedWrite(run, stale.resource(), stale.token(), 0)
                     .carryOut()
                     .then(Mono.<Void>fromRunnable(() -> run.history().count(CountedEvent.STALE_ACCEPTED)))
                     .onErrorResume(ChaosFailures::isExpected, refused -> Mono.empty());

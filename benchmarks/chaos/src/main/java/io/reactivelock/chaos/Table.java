@@ -1,18 +1,25 @@
 package io.reactivelock.chaos;
 
-import io.r2dbc.spi.Statement;
 import io.reactivelock.FencingToken;
-import java.util.function.UnaryOperator;
+import java.util.List;
 import reactor.core.publisher.Mono;
 
 /**
  * What is written and read: one row for each resource, with a number that every write raises. A trigger logs each
- * write.
+ * write. A transaction also inserts a step before that write, and one after it.
  */
 final class Table {
     /** Number read, token, holder, op, resource. */
-    private static final String WRITE =
+    static final String WRITE =
             "UPDATE chaos_state SET seq = seq + 1, seq_read = $1, token = $2, holder = $3, op = $4 WHERE resource = $5";
+
+    static final String ADD_STEP = "INSERT INTO chaos_step (resource, op, step) VALUES ($1, $2, $3)";
+    static final String REMOVE_STEP = "DELETE FROM chaos_step WHERE resource = $1 AND op = $2 AND step = $3";
+    static final int ORDER = 1;
+    static final int RECEIPT = 2;
+
+    /** The order, the logged write and the receipt. */
+    static final int ROWS_OF_TRANSACTION = 3;
 
     private static final String READ = "SELECT seq FROM chaos_state WHERE resource = $1";
     private static final String FENCE = "SELECT token FROM fencing_guard WHERE resource = $1";
@@ -24,18 +31,19 @@ final class Table {
                 .then();
     }
 
-    /** Returns the statement that {@link #write} binds. */
-    static String update(ChaosDatabase database) {
-        return database.sql().translate(WRITE);
+    /** Returns an even op, which tells the {@link Ledger} to expect no steps. */
+    static long singleOp(long number) {
+        return 2 * number;
     }
 
-    static UnaryOperator<Statement> write(String resource, FencingToken token, long seqRead, long op) {
-        return statement -> statement
-                .bind(0, seqRead)
-                .bind(1, token.value())
-                .bind(2, token.holder().toString())
-                .bind(3, op)
-                .bind(4, resource);
+    /** Returns an odd op. */
+    static long transactionOp(long number) {
+        return 2 * number + 1;
+    }
+
+    /** Returns the parameters of {@link #WRITE}. */
+    static List<Object> write(String resource, FencingToken token, long seqRead, long op) {
+        return List.of(seqRead, token.value(), token.holder().toString(), op, resource);
     }
 
     static Mono<Long> read(ChaosDatabase database, String resource) {

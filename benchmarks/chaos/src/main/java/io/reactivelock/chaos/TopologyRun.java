@@ -64,6 +64,7 @@ final class TopologyRun {
             ChaosPlan plan,
             ChaosTally tally,
             FaultyServers servers,
+            int paymentPort,
             Path directory,
             AtomicInteger processes,
             AtomicInteger spans,
@@ -78,7 +79,8 @@ final class TopologyRun {
         this.progress = progress;
         Supplier<WorkerSetting> settings = () -> {
             int process = processes.incrementAndGet();
-            return new WorkerSetting(servers.redis(), servers.dataUrl(process), process, plan.seed() + process);
+            return new WorkerSetting(
+                    servers.redis(), servers.dataUrl(process), paymentPort, process, plan.seed() + process);
         };
         this.slots = IntStream.range(0, plan.processes())
                 .mapToObj(i -> new WorkerSlot(settings))
@@ -100,7 +102,7 @@ final class TopologyRun {
         }
     }
 
-    /** Runs until the deadline: at least two spans, and a few more while a control has lost no update. */
+    /** Runs until the deadline: at least two spans, and a few more while a control has taken no harm. */
     Mono<Void> play(long deadlineNanos) {
         return ledger.create(servers.dataUrl(0))
                 .then(Flux.fromIterable(slots).flatMap(WorkerSlot::restart).then())
@@ -208,7 +210,12 @@ final class TopologyRun {
                     record.flatMap(held -> held.check(grant)).ifPresent(violation -> broken(violation, span, relaxed));
                 }
             }));
-            return ledger.writes().doOnNext(checker::logged).then(Mono.fromRunnable(() -> {
+            Mono<Void> rows = ledger.writes()
+                    .doOnNext(checker::logged)
+                    .then(ledger.partialTransactions())
+                    .doOnNext(found -> found.forEach(checker::partial))
+                    .then();
+            return rows.then(Mono.fromRunnable(() -> {
                 checker.end();
                 tally.checked(checker, profile);
                 histories.forEach(TopologyRun::delete);

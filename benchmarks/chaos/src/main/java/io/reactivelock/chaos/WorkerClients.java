@@ -16,10 +16,12 @@ import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.zookeeper.ZooKeeperLockBackend;
+import io.vertx.core.Vertx;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The clients of a worker: the real lock client, the real guard. They end with the process. */
+/** The clients of a worker: the real lock client, the real guards. They end with the process. */
 final class WorkerClients {
     private static final int CONNECTIONS = 10;
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(3);
@@ -38,7 +40,8 @@ final class WorkerClients {
     private final Duration shortestLeaseTime;
     private final Duration expiryDelay;
     private final ChaosDatabase database;
-    private final R2dbcFencingGuard guard;
+    private final List<GuardDriver> drivers;
+    private final PaymentClient payments;
     private volatile @Nullable History history;
 
     private WorkerClients(WorkerSetting setting) {
@@ -56,12 +59,15 @@ final class WorkerClients {
         this.expiryDelay = setting.redis().topology() == ChaosTopology.ETCD ? ETCD_EXPIRY_DELAY : Duration.ZERO;
         this.shortestLeaseTime = backend.leaseTimes().shortest();
         this.locks = LockClient.create(new WatchedBackend(backend, this::renewedAfterRelease));
-        this.guard = R2dbcFencingGuard.create(
-                database.connections(),
-                FencingGuardOptions.defaults()
-                        .lockTimeout(LOCK_TIMEOUT)
-                        .idleInTransactionTimeout(LOCK_TIMEOUT)
-                        .replyTimeout(REPLY_TIMEOUT));
+        FencingGuardOptions options = FencingGuardOptions.defaults()
+                .lockTimeout(LOCK_TIMEOUT)
+                .idleInTransactionTimeout(LOCK_TIMEOUT)
+                .replyTimeout(REPLY_TIMEOUT);
+        Vertx vertx = VertxCalls.start();
+        this.drivers = List.of(
+                new R2dbcDriver(R2dbcFencingGuard.create(database.connections(), options)),
+                VertxDriver.open(vertx, setting.data(), options));
+        this.payments = PaymentClient.open(vertx, setting.paymentPort());
     }
 
     static WorkerClients open(WorkerSetting setting) {
@@ -108,8 +114,12 @@ final class WorkerClients {
         return locks;
     }
 
-    R2dbcFencingGuard guard() {
-        return guard;
+    List<GuardDriver> drivers() {
+        return drivers;
+    }
+
+    PaymentClient payments() {
+        return payments;
     }
 
     ChaosDatabase database() {

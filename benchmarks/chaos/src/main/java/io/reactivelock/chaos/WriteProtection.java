@@ -2,7 +2,7 @@ package io.reactivelock.chaos;
 
 import java.util.Locale;
 
-/** How the writes to a resource are protected. All but the first are controls: a run in which they lose no update proves nothing. */
+/** How the writes to a resource are protected. All but the first are controls: a run in which they take no harm proves nothing. */
 enum WriteProtection {
     /** Advance, read, write through the guard. */
     GUARDED,
@@ -11,7 +11,9 @@ enum WriteProtection {
     /** The lock, and a check of the fence before the write, in a statement of its own. */
     CHECK_THEN_WRITE,
     /** Read, write through the guard, which sees the token only then. */
-    NO_ADVANCE;
+    NO_ADVANCE,
+    /** A guarded transaction whose last statements run after its end, on a connection that still accepts them. */
+    LATE_STATEMENTS;
 
     private static final char SEPARATOR = '/';
 

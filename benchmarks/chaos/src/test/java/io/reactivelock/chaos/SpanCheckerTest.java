@@ -41,6 +41,19 @@ class SpanCheckerTest {
     }
 
     @Test
+    @DisplayName("a part of a guarded transaction; the same part of the control is only counted")
+    void partialTransaction() {
+        checker.partial(new PartialTransaction(WriteProtection.LATE_STATEMENTS.resource(7, 0), 1, 2));
+        assertThat(violations).isEmpty();
+
+        checker.partial(new PartialTransaction(RESOURCE, 3, 2));
+        checker.end();
+
+        assertBroken(HistoryRule.WHOLE_TRANSACTIONS);
+        assertThat(checker.partialOfControl()).isEqualTo(1);
+    }
+
+    @Test
     @DisplayName("D3: a token that falls along the sequence")
     void fallenToken() {
         checker.logged(write(1, 0, 11, BERT, 1));
