@@ -23,6 +23,7 @@ import tools.jackson.databind.json.JsonMapper;
  * @param lostUpdatesNoAdvance the same with a guard that sees the token only at the write
  * @param transactionsR2dbc acknowledged transactions over R2DBC
  * @param transactionsVertx the same over Vert.x
+ * @param lateAttempted writes on the connection of a guarded transaction that had ended
  * @param partialTransactions guarded transactions of which the database has only a part
  * @param partialTransactionsLateStatements the same with a connection that accepts statements after the transaction
  * @param duplicateTokensAccepted accepted writes of two holders with the same token
@@ -48,6 +49,7 @@ record ChaosReport(
         long lostUpdatesNoAdvance,
         long transactionsR2dbc,
         long transactionsVertx,
+        long lateAttempted,
         long partialTransactions,
         long partialTransactionsLateStatements,
         long duplicateTokensAccepted,
@@ -84,6 +86,9 @@ record ChaosReport(
         if (tally.counted(CountedEvent.STALE_ATTEMPTED) == 0) {
             reasons.add("no stale write was tried");
         }
+        if (tally.counted(CountedEvent.LATE_ATTEMPTED) == 0) {
+            reasons.add("no late write was tried");
+        }
         if (tally.counted(CountedEvent.R2DBC_TRANSACTIONS) == 0) {
             reasons.add("no transaction over R2DBC was acknowledged");
         }
@@ -114,6 +119,7 @@ record ChaosReport(
                 tally.lostUpdates(WriteProtection.NO_ADVANCE),
                 tally.counted(CountedEvent.R2DBC_TRANSACTIONS),
                 tally.counted(CountedEvent.VERTX_TRANSACTIONS),
+                tally.counted(CountedEvent.LATE_ATTEMPTED),
                 tally.broken(HistoryRule.WHOLE_TRANSACTIONS),
                 tally.partialOfControl(),
                 tally.duplicateTokens(),
@@ -166,6 +172,7 @@ record ChaosReport(
                                 + ", check then write " + lostUpdatesCheckThenWrite + ", no advance "
                                 + lostUpdatesNoAdvance,
                         "transactions: R2DBC " + transactionsR2dbc + ", Vert.x " + transactionsVertx,
+                        "late writes attempted " + lateAttempted,
                         "partial transactions: guarded " + partialTransactions + "; late statements "
                                 + partialTransactionsLateStatements,
                         "duplicate tokens accepted " + duplicateTokensAccepted + ", overlaps of belief "

@@ -13,6 +13,8 @@ enum CountedEvent {
     /** Writes with a token that the worker knew to be superseded. */
     STALE_ATTEMPTED,
     STALE_ACCEPTED,
+    /** Writes on the connection of a guarded transaction that had ended. */
+    LATE_ATTEMPTED,
     /** Writes with an unknown outcome. */
     UNKNOWN,
     /** Renewals sent for a holder after its release was answered. */

@@ -42,6 +42,7 @@ final class Load {
         for (WriteProtection protection : WriteProtection.values()) {
             all.add(again(new Control(run, protection).round()));
         }
+        all.add(again(Mono.defer(this::holdWithFallback)));
         all.add(new StaleWrites(run).carryOut());
         all.add(new Cancels(run).carryOut());
         all.add(again(new LossProbe(run).once()));
@@ -59,6 +60,21 @@ final class Load {
 
     private Mono<Void> again(Mono<Void> once) {
         return once.onErrorResume(run::failed).repeat(() -> !run.isEnding()).then();
+    }
+
+    /** Sends late statements on the connection of the guard's work. {@link Control} sends them on another. */
+    private Mono<Void> holdWithFallback() {
+        String resource = WriteProtection.GUARDED.resource(run.span(), run.nextOp());
+        return Table.create(run.clients().database(), resource)
+                .then(RecordedHold.during(
+                        run,
+                        request(run, resource),
+                        hold -> hold.advance()
+                                .then(hold.read())
+                                .flatMap(seq -> hold.writeLate(seq, kept -> {
+                                    run.history().count(CountedEvent.LATE_ATTEMPTED);
+                                    return kept;
+                                }))));
     }
 
     /** Several read-modify-writes under one lease, as fast as can be, or with a pause after the first read. */
