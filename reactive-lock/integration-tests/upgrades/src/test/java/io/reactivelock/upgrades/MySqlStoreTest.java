@@ -61,7 +61,8 @@ class MySqlStoreTest extends SqlStoreContract<MySqlApplication> {
                 "CREATE TABLE account (name VARCHAR(20) PRIMARY KEY)",
                 "INSERT INTO stock VALUES ('stock', 1)",
                 "INSERT INTO account VALUES ('ada')");
-        tables = new MySqlTables(database);
+        // With a binary log, only root may create the triggers.
+        tables = new MySqlTables(MYSQL.server().rootIn(database));
         return List.of(database.r2dbcMariadbUrl(), database.vertxUri());
     }
 
