@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.testservers.TcpProxy;
+import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -154,7 +155,10 @@ public abstract class ForeignTransactionContract<D extends GuardDatabase> extend
             await(proxy.whenReplyBytes(replied + 1));
         }
         start(careless.close());
+        long requested = proxy.requestBytes();
         Mono<T> result = start(call);
+        // a driver without a pipeline sends nothing before the reply
+        await(proxy.whenRequestBytes(requested + 1).take(Duration.ofMillis(100)));
         proxy.releaseReplies();
 
         T value = await(result);

@@ -26,6 +26,9 @@ import reactor.core.publisher.Mono;
 public record R2dbcSubject(
         GuardDatabase database, ConnectionFactory connections, ConnectionPool pool, R2dbcFencingGuard guard)
         implements GuardSubject {
+    /** The SQLSTATEs that r2dbc-mysql does not pass on, by error number. */
+    private static final Map<Integer, String> DROPPED_STATES = Map.of(1792, "25006", 31105, "FG005");
+
     public static R2dbcSubject open(
             GuardDatabase database, String host, int port, int connections, Map<String, String> settings) {
         ConnectionFactory factory = database.sessions(host, port, settings);
@@ -164,7 +167,10 @@ public record R2dbcSubject(
 
     @Override
     public String sqlState(Throwable error) {
-        return error instanceof R2dbcException answer ? String.valueOf(answer.getSqlState()) : "";
+        return error instanceof R2dbcException answer
+                ? Objects.requireNonNullElse(
+                        answer.getSqlState(), DROPPED_STATES.getOrDefault(answer.getErrorCode(), ""))
+                : "";
     }
 
     @Override

@@ -96,7 +96,7 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
     @Test
     void waitsNoLongerThanTheLockTimeout() { // E13, E4
         await(guard.advance(resource, first));
-        GuardSession open = checked(resource, first);
+        checked(resource, first);
         GuardSubject hasty = guard.with(SHORT_WAIT);
 
         assertFails(

@@ -131,7 +131,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
         FencingToken before = Database.token(1);
         await(guard.advance(name, before));
         backend.counter.set(1);
-        GuardSession hanging = checked(name, before);
+        checked(name, before);
         GuardSubject hasty = guard.with(SHORT_WAIT);
 
         assertFails(hasty.withLock(locks, request, token -> Mono.just("never")), Kind.TRANSIENT);

@@ -73,7 +73,7 @@ class TransactionLockTest extends TransactionLockContract {
                     assertThat(e).hasMessageContaining("ended the transaction");
                 })
                 .verify(PATIENCE);
-        assertThat(amount()).isEqualTo(end.endsWith("BEGIN") ? 0 : 7);
+        assertThat(amount()).isZero();
     }
 
     @Test
