@@ -34,7 +34,6 @@ import io.vertx.sqlclient.Tuple;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -53,7 +52,9 @@ record VertxFencingSubject(
         VertxFencingGuard guard)
         implements GuardSubject {
     /** Marks an exception that a method has thrown, in contrast to a failed future. */
-    private static final Exception THROWN = new Exception("thrown at call time");
+    private static final class Thrown extends Exception {
+        private static final long serialVersionUID = 1L;
+    }
 
     static Driver<Database> onPostgres(VertxFencingMetrics metrics) {
         return (database, host, port, size, settings) -> {
@@ -85,7 +86,7 @@ record VertxFencingSubject(
                             .connectingTo(options)
                             .withConnectHandler(
                                     connection -> setUp.apply(connection).onComplete(done -> connection.close())),
-                    () -> MySQLConnection.connect(metrics.vertx(), options).compose(setUp::apply));
+                    () -> MySQLConnection.connect(metrics.vertx(), options).compose(setUp));
         };
     }
 
@@ -114,7 +115,7 @@ record VertxFencingSubject(
             try {
                 call.get().onComplete(sink::success, sink::error);
             } catch (IllegalArgumentException e) {
-                e.addSuppressed(THROWN);
+                e.addSuppressed(new Thrown());
                 sink.error(e);
             }
         });
@@ -244,7 +245,7 @@ record VertxFencingSubject(
         return assertThatThrownBy(() -> {
                     if (call.get() instanceof Mono<?> deferred) {
                         deferred.onErrorComplete(
-                                        e -> !List.of(e.getSuppressed()).contains(THROWN))
+                                        e -> Arrays.stream(e.getSuppressed()).noneMatch(Thrown.class::isInstance))
                                 .block(PATIENCE);
                     }
                 })
