@@ -1,9 +1,11 @@
-package io.reactivelock.pgguard;
+package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.Handle;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.sqlclient.Cursor;
 import io.vertx.sqlclient.PreparedStatement;
 import io.vertx.sqlclient.Query;
@@ -11,12 +13,17 @@ import io.vertx.sqlclient.RowStream;
 import io.vertx.sqlclient.SqlClient;
 import io.vertx.sqlclient.SqlConnection;
 import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Proxy;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A connection, query, prepared statement or cursor in a user's work. Each call that sends passes the gate. */
-final class ClientHandle extends Handle {
+public final class ClientHandle extends Handle {
     private static final ClassValue<Class<?>[]> INTERFACES =
             interfaces(type -> Stream.of(SqlClient.class, Query.class, PreparedStatement.class, Cursor.class)
                     .anyMatch(role -> role.isAssignableFrom(type)));
@@ -31,9 +38,17 @@ final class ClientHandle extends Handle {
         return (SqlConnection) new ClientHandle(connection, gate).proxy(INTERFACES);
     }
 
+    /** Returns the gate of a work's connection, for a further handle on top of it. */
+    public static Gate gateOf(SqlConnection handle) {
+        return ((ClientHandle) Proxy.getInvocationHandler(handle)).gate;
+    }
+
     @Override
     protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
         String name = method.getName();
+        if (takesCallback(method)) {
+            return callWithFuture(method, arguments);
+        }
         if (method.getReturnType() != Future.class) {
             return lent(method.invoke(target, arguments));
         }
@@ -56,6 +71,34 @@ final class ClientHandle extends Handle {
         } catch (ReflectiveOperationException notSent) {
             request.end();
             throw notSent;
+        }
+    }
+
+    /** Vert.x 4 has each method that sends twice: with a future, and with a callback as its last parameter. */
+    private static boolean takesCallback(Method method) {
+        int count = method.getParameterCount();
+        if (count == 0 || method.getParameterTypes()[count - 1] != Handler.class) {
+            return false;
+        }
+        Type last = method.getGenericParameterTypes()[count - 1];
+        return last instanceof ParameterizedType handler
+                && handler.getActualTypeArguments()[0] instanceof ParameterizedType event
+                && event.getRawType() == AsyncResult.class;
+    }
+
+    @SuppressWarnings("unchecked") // both forms of a method have the same type of result
+    private Object callWithFuture(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
+        int last = arguments.length - 1;
+        Method twin =
+                method.getDeclaringClass().getMethod(method.getName(), Arrays.copyOf(method.getParameterTypes(), last));
+        Object result = Objects.requireNonNull(call(twin, Arrays.copyOf(arguments, last)));
+        reply((Future<Object>) result, (Handler<AsyncResult<Object>>) arguments[last]);
+        return target;
+    }
+
+    static <T> void reply(Future<T> result, @Nullable Handler<AsyncResult<T>> callback) {
+        if (callback != null) {
+            result.onComplete(callback);
         }
     }
 

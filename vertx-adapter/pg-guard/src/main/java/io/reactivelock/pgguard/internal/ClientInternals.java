@@ -1,23 +1,24 @@
-package io.reactivelock.pgguard;
+package io.reactivelock.pgguard.internal;
 
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.vertx.core.Context;
-import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.NetSocket;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
-import io.vertx.sqlclient.internal.SqlConnectionInternal;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Facts and actions for which the SQL client has no public method. Reflection is needed because Vert.x 5.1 moved the
- * classes, but kept their method names.
+ * Facts and actions for which the SQL client has no public method. Reflection is needed because Vert.x 5.0 and 5.1
+ * moved the classes, but kept their method names.
  */
-final class ClientInternals {
+public final class ClientInternals {
     private static final Logger LOG = System.getLogger(ClientInternals.class.getName());
 
     /** A cache, because each call of the guard needs these methods. */
@@ -28,10 +29,23 @@ final class ClientInternals {
         }
     };
 
+    private static final Class<?> CONNECTION = connectionType();
+
     private ClientInternals() {}
 
+    private static Class<?> connectionType() {
+        for (String folder : List.of("internal", "impl")) {
+            try {
+                return Class.forName("io.vertx.sqlclient." + folder + ".SqlConnectionInternal");
+            } catch (ClassNotFoundException otherVersion) {
+                LOG.log(Level.TRACE, "This version of Vert.x has the class in another package", otherVersion);
+            }
+        }
+        return SqlConnection.class;
+    }
+
     /** Tells whether the pool shows the MySQL driver. Needs neither client on the class path. */
-    static boolean isMySql(Pool pool) {
+    public static boolean isMySql(Pool pool) {
         try {
             Object driver = pool.getClass().getMethod("driver").invoke(pool);
             return driver != null && driver.getClass().getName().startsWith("io.vertx.mysqlclient.");
@@ -52,7 +66,9 @@ final class ClientInternals {
     /** Returns the handlers of a connection's channel, if the client shows them. */
     static Optional<ChannelPipeline> pipeline(SqlConnection connection) {
         try {
-            return Optional.of(socket(connection).channelHandlerContext().pipeline());
+            Class<?> type = method(bare(connection).getClass(), "socket").getReturnType();
+            Object handlers = method(type, "channelHandlerContext").invoke(socket(connection));
+            return Optional.of(((ChannelHandlerContext) handlers).pipeline());
         } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
             return Optional.empty();
         }
@@ -85,13 +101,13 @@ final class ClientInternals {
         }
     }
 
-    private static NetSocketInternal socket(SqlConnection connection) throws ReflectiveOperationException {
+    private static NetSocket socket(SqlConnection connection) throws ReflectiveOperationException {
         Object bare = bare(connection);
-        return (NetSocketInternal) method(bare.getClass(), "socket").invoke(bare);
+        return (NetSocket) method(bare.getClass(), "socket").invoke(bare);
     }
 
     private static Object bare(SqlConnection connection) throws ReflectiveOperationException {
-        Method unwrap = method(SqlConnectionInternal.class, "unwrap");
+        Method unwrap = method(CONNECTION, "unwrap");
         return method(unwrap.getReturnType(), "unwrap").invoke(unwrap.invoke(connection));
     }
 

@@ -1,4 +1,4 @@
-package io.reactivelock.pgguard;
+package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** A pool of the Vert.x SQL client as a source of sessions. */
-record ClientPool(Pool pool, boolean isMySql) implements SqlPool<SqlConnection> {
+public record ClientPool(Pool pool, boolean isMySql) implements SqlPool<SqlConnection> {
     /** Message prefixes for a statement on a closed connection. The client has no exception type for this case. */
     private static final List<String> ENDED = List.of("Connection is not active now", "Pending requests failed");
 
-    ClientPool {
+    public ClientPool {
         Objects.requireNonNull(pool, "pool");
     }
 

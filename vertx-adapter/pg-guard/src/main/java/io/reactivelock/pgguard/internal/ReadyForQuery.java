@@ -1,4 +1,4 @@
-package io.reactivelock.pgguard;
+package io.reactivelock.pgguard.internal;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,7 +1,8 @@
-package io.reactivelock.pgguard;
+package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.Gate;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.sqlclient.RowStream;
@@ -70,6 +71,11 @@ final class GatedRowStream<T> implements RowStream<T> {
     public synchronized Future<Void> close() {
         Gate.Request request = reading.getAndSet(null);
         return rows.close().onComplete(closed -> end(request));
+    }
+
+    /** Implements the method that the interface has in Vert.x 4. */
+    public void close(@Nullable Handler<AsyncResult<Void>> callback) {
+        ClientHandle.reply(close(), callback);
     }
 
     @Override

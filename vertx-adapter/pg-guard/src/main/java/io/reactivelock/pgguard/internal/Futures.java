@@ -1,4 +1,4 @@
-package io.reactivelock.pgguard;
+package io.reactivelock.pgguard.internal;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -13,13 +13,13 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /** The border between the futures of the client and the protocol. */
-final class Futures {
+public final class Futures {
     private Futures() {}
 
     static <T> Mono<T> toMono(Future<T> future) {
         return Mono.create(sink -> {
-            if (future instanceof FutureInternal<T> ofClient
-                    && sink.contextView().hasKey(Futures.class)) {
+            // the key comes first, because Vert.x 4 lacks this type
+            if (sink.contextView().hasKey(Futures.class) && future instanceof FutureInternal<T> ofClient) {
                 sink.contextView()
                         .<AtomicReference<ContextInternal>>get(Futures.class)
                         .compareAndSet(null, ofClient.context());
@@ -29,7 +29,7 @@ final class Futures {
     }
 
     /** Starts a call, and completes the future on the caller's context. Other threads get the client's event loop. */
-    static <T> Future<T> start(Mono<T> call) {
+    public static <T> Future<T> start(Mono<T> call) {
         ContextInternal caller = ContextInternal.current();
         if (caller != null) {
             return start(call, caller.promise());
@@ -46,7 +46,7 @@ final class Futures {
     }
 
     /** Adapts a user's work. The protocol calls it with a reply, and replies arrive on the borrower's context. */
-    static <T> Function<SqlConnection, Mono<T>> work(Function<? super SqlConnection, ? extends Future<T>> work) {
+    public static <T> Function<SqlConnection, Mono<T>> work(Function<? super SqlConnection, ? extends Future<T>> work) {
         Objects.requireNonNull(work, "work");
         return handle -> toMono(Objects.requireNonNull(work.apply(handle), "the work returned no future"));
     }

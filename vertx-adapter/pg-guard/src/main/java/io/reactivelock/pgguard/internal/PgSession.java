@@ -1,4 +1,4 @@
-package io.reactivelock.pgguard;
+package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.internal.Reply;
 import io.vertx.pgclient.PgConnection;
