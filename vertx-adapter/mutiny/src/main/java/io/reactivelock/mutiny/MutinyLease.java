@@ -7,6 +7,8 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockRequest;
+import io.reactivelock.mutiny.internal.Caller;
+import io.reactivelock.mutiny.internal.Contexts;
 import io.smallrye.mutiny.Context;
 import io.smallrye.mutiny.Uni;
 import java.time.Duration;
@@ -63,13 +65,13 @@ public final class MutinyLease {
      *
      * <p>The item is the loss, at once if the lease is already lost, or null when the lease is released. The
      * {@code Uni} never fails. Subscribing has no side effect, all subscribers get the same item, and cancelling ends
-     * only that subscription. The item arrives on the client's signal threads, where a slow subscriber cannot delay
-     * renewals.
+     * only that subscription. The item arrives on the subscriber's Vert.x context, or else on the client's signal
+     * threads, where a slow subscriber cannot delay renewals.
      *
      * @return the loss, or null after a release
      */
     public Uni<LeaseLoss> lost() {
-        return Bridge.uni(lease.lost());
+        return Caller.uni(caller -> lease.lost());
     }
 
     /**
@@ -77,14 +79,14 @@ public final class MutinyLease {
      * the result of that release. Cancelling stops the wait for the result, but not the release.
      *
      * <p>The item is true if this release freed the lock, and false if the lease was already lost. It arrives on the
-     * backend's thread. Fails with {@link LockBackendException} if the backend does not reply within the request's wait
-     * time.
+     * subscriber's Vert.x context, or else on the backend's thread. Fails with {@link LockBackendException} if the
+     * backend does not reply within the request's wait time.
      *
      * @return whether the lock was held until this release
      */
     @CheckReturnValue
     public Uni<Boolean> release() {
-        return Bridge.uni(lease.release());
+        return Caller.uni(caller -> lease.release());
     }
 
     /**

@@ -27,8 +27,10 @@ import java.util.function.Function;
  * <p>Each subscription is a separate attempt with a new holder and a new token, so {@code onFailure().retry()} acquires
  * again. Invalid arguments throw at call time; other errors arrive as failures.
  *
- * <p>Items arrive, and the function of {@link #withLock} is called, on the backend's I/O thread or the client's signal
- * threads. Do not block these threads. Switch to another with {@code emitOn} or {@code runSubscriptionOn}.
+ * <p>A subscription on the context of a Vert.x event loop, such as a Quarkus request, stays there: the work is called,
+ * subscribed and cancelled on that context, and all results except that of {@link #close} arrive on it. Other
+ * subscriptions continue on the backend's I/O thread or the client's signal threads. Do not block any of these threads.
+ * Switch to another with {@code emitOn} or {@code runSubscriptionOn}.
  */
 @CheckReturnValue
 public interface MutinyLockClient {
@@ -94,6 +96,9 @@ public interface MutinyLockClient {
      * <p>Cancelling cancels the work and then releases the lock. If the lease is lost first, the work is cancelled and
      * the result fails with {@link LeaseLostException}. Failures of {@link #acquire} and of the work pass through. The
      * result also fails if the function throws or returns null.
+     *
+     * <p>Inside a transaction of Hibernate Reactive 3, the call fails with {@link IllegalStateException}. It would
+     * release the lock before the commit, so the next holder would read old data.
      *
      * <p>The work finds the lease in its Mutiny {@link MutinyLease#current context}. That context is a copy of the
      * subscriber's, so entries that the work adds are not visible outside. It also has the entries of the Reactor

@@ -3,12 +3,16 @@ package io.reactivelock.mutiny;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.mutiny.internal.Bridge;
+import io.reactivelock.mutiny.internal.Caller;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.infrastructure.Infrastructure;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** A {@link MutinyLockClient} that delegates every call to a {@link LockClient}. */
 final class ReactorLockClient implements MutinyLockClient {
@@ -20,49 +24,70 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public Uni<MutinyLease> tryAcquire(LockRequest request) {
-        return Bridge.uni(client.tryAcquire(request).map(MutinyLease::new));
+        return lease(client.tryAcquire(request));
     }
 
     @Override
     public Uni<MutinyLease> acquire(LockRequest request) {
-        return Bridge.uni(client.acquire(request).map(MutinyLease::new));
+        return lease(client.acquire(request));
     }
 
     @Override
     public <T> Uni<T> withLock(LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
-        Function<Lease, Uni<? extends T>> body = body(work);
-        return Bridge.uni(client.withLock(request, lease -> Bridge.<T>mono(body.apply(lease))));
+        Function<Lease, Uni<? extends T>> body = body(request, work);
+        return Caller.uni(caller -> caller.isInTransaction()
+                ? Mono.error(inTransaction(request))
+                : client.withLock(request, lease -> caller.<T>work(() -> body.apply(lease))));
     }
 
     @Override
     public <T> Uni<T> tryWithLock(LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
-        Function<Lease, Uni<? extends T>> body = body(work);
-        return Bridge.uni(client.tryWithLock(request, lease -> Bridge.<T>mono(body.apply(lease))));
+        Function<Lease, Uni<? extends T>> body = body(request, work);
+        return Caller.uni(caller -> caller.isInTransaction()
+                ? Mono.error(inTransaction(request))
+                : client.tryWithLock(request, lease -> caller.<T>work(() -> body.apply(lease))));
     }
 
     @Override
     public <T> Multi<T> withLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work) {
-        Function<Lease, Multi<? extends T>> body = body(work);
-        return Bridge.multi(client.withLockMany(request, lease -> Bridge.<T>flux(body.apply(lease))));
+        Function<Lease, Multi<? extends T>> body = body(request, work);
+        return Caller.multi(caller -> caller.isInTransaction()
+                ? Flux.error(inTransaction(request))
+                : client.withLockMany(request, lease -> caller.<T>workMany(() -> body.apply(lease))));
     }
 
     @Override
     public Uni<Void> connect() {
-        return Bridge.uni(client.connect());
+        return Caller.uni(caller -> client.connect());
     }
 
     @Override
     public Uni<Void> ping(Duration within) {
-        return Bridge.uni(client.ping(within));
+        Mono<Void> ping = client.ping(within);
+        return Caller.uni(caller -> ping);
     }
 
+    /** The item needs no event loop, because Vert.x may be closing too. */
     @Override
     public Uni<Void> close() {
         return Bridge.uni(client.close());
     }
 
+    /** Releases a lease whose subscriber has cancelled. If that release fails, the lease expires. */
+    private static Uni<MutinyLease> lease(Mono<Lease> acquire) {
+        return Caller.uni(
+                caller -> acquire.map(MutinyLease::new),
+                dropped -> dropped.release().subscribe().with(released -> {}));
+    }
+
+    private static IllegalStateException inTransaction(LockRequest request) {
+        return new IllegalStateException("lock '" + request.name() + "' would be released before the transaction"
+                + " around it commits; take the lock first, and open the transaction inside it");
+    }
+
     /** Decorates the function as Mutiny's own operators do, so that context propagation applies to it. */
-    private static <R> Function<Lease, R> body(Function<? super MutinyLease, R> work) {
+    private static <R> Function<Lease, R> body(LockRequest request, Function<? super MutinyLease, R> work) {
+        Objects.requireNonNull(request, "request");
         Objects.requireNonNull(work, "work");
         return Infrastructure.decorate((Function<Lease, R>)
                 lease -> Objects.requireNonNull(work.apply(new MutinyLease(lease)), "the work returned null"));

@@ -1,4 +1,4 @@
-package io.reactivelock.mutiny;
+package io.reactivelock.mutiny.internal;
 
 import io.smallrye.mutiny.Context;
 import java.util.HashMap;
@@ -11,13 +11,13 @@ import reactor.util.context.ContextView;
  *
  * <p>Before Mutiny 3.2, keys must be strings. On these versions, all entries with other keys are packed into one entry.
  */
-final class Contexts {
+public final class Contexts {
     private static final boolean ANY_KEY = takesAnyKey();
     private static final String OTHERS = "io.reactivelock.mutiny.others";
 
     private Contexts() {}
 
-    static ContextView toReactor(Context context) {
+    public static ContextView toReactor(Context context) {
         Map<Object, Object> entries = new HashMap<>();
         for (Object key : context.keys()) {
             if (ANY_KEY) {

@@ -1,4 +1,4 @@
-package io.reactivelock.mutiny;
+package io.reactivelock.mutiny.internal;
 
 import io.smallrye.mutiny.Context;
 import io.smallrye.mutiny.Multi;
@@ -15,14 +15,14 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Converters between Reactor and Mutiny. Signals, demand, cancellation and context entries pass in both directions. */
-final class Bridge {
+public final class Bridge {
     private Bridge() {}
 
-    static <T> Uni<T> uni(Mono<T> mono) {
+    public static <T> Uni<T> uni(Mono<T> mono) {
         return Infrastructure.onUniCreation(new MonoUni<>(mono));
     }
 
-    static <T> Multi<T> multi(Flux<T> flux) {
+    public static <T> Multi<T> multi(Flux<T> flux) {
         return Multi.createFrom()
                 .context(context -> Multi.createFrom()
                         .safePublisher(JdkFlowAdapter.publisherToFlowPublisher(
@@ -30,7 +30,7 @@ final class Bridge {
     }
 
     /** Avoids {@code toMulti()}, which misses a cancellation that arrives while it subscribes. */
-    static <T> Mono<T> mono(Uni<? extends T> uni) {
+    public static <T> Mono<T> mono(Uni<? extends T> uni) {
         return Mono.create(sink -> uni.subscribe().withSubscriber(new UniSubscriber<T>() {
             @Override
             public Context context() {
@@ -54,7 +54,7 @@ final class Bridge {
         }));
     }
 
-    static <T> Flux<T> flux(Multi<? extends T> multi) {
+    public static <T> Flux<T> flux(Multi<? extends T> multi) {
         return Flux.deferContextual(view -> JdkFlowAdapter.flowPublisherToFlux(
                 subscriber -> multi.subscribe().withSubscriber(new MultiSubscriberAdapter<T>(subscriber) {
                     @Override

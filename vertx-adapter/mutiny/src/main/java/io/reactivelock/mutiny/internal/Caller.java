@@ -1,0 +1,81 @@
+package io.reactivelock.mutiny.internal;
+
+import io.smallrye.mutiny.Multi;
+import io.smallrye.mutiny.Uni;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * The place where a call was subscribed. On the context of a Vert.x event loop, the call's work and its result return
+ * to that context, which Hibernate Reactive and the request scope of Quarkus need. Elsewhere no thread changes.
+ */
+public final class Caller {
+    private static final boolean HAS_VERTX = hasVertx();
+    private static final Caller ANYWHERE = new Caller(null);
+
+    private final @Nullable EventLoop loop;
+
+    private Caller(@Nullable EventLoop loop) {
+        this.loop = loop;
+    }
+
+    /** Builds a call for the caller of each subscription, and returns its signals to that caller. */
+    public static <T> Uni<T> uni(Function<Caller, Mono<T>> call) {
+        return uni(call, dropped -> {});
+    }
+
+    /** Like {@link #uni(Function)}, and hands over an item whose subscriber has cancelled while it was on its way. */
+    public static <T> Uni<T> uni(Function<Caller, Mono<T>> call, Consumer<T> onDropped) {
+        return Bridge.uni(Mono.defer(() -> {
+            Caller caller = current();
+            return caller.confine(call.apply(caller), onDropped);
+        }));
+    }
+
+    public static <T> Multi<T> multi(Function<Caller, Flux<T>> call) {
+        return Bridge.multi(Flux.defer(() -> {
+            Caller caller = current();
+            return caller.confine(call.apply(caller));
+        }));
+    }
+
+    /** Calls the function, and subscribes to its result and cancels it, at this caller. */
+    public <T> Mono<T> work(Supplier<Uni<? extends T>> work) {
+        return loop == null ? Bridge.mono(work.get()) : confine(Bridge.mono(Uni.createFrom().deferred(work)), v -> {});
+    }
+
+    public <T> Flux<T> workMany(Supplier<Multi<? extends T>> work) {
+        return loop == null ? Bridge.flux(work.get()) : confine(Bridge.flux(Multi.createFrom().deferred(work)));
+    }
+
+    /** Tells whether a session of Hibernate Reactive on the caller's context has an open transaction. */
+    public boolean isInTransaction() {
+        return loop != null && HibernateSessions.haveTransaction(loop.locals());
+    }
+
+    private <T> Mono<T> confine(Mono<T> source, Consumer<T> onDropped) {
+        return loop == null ? source : Mono.fromDirect(new Confined<>(source, loop, onDropped));
+    }
+
+    private <T> Flux<T> confine(Flux<T> source) {
+        return loop == null ? source : new Confined<>(source, loop, dropped -> {});
+    }
+
+    private static Caller current() {
+        EventLoop loop = HAS_VERTX ? EventLoop.current() : null;
+        return loop == null ? ANYWHERE : new Caller(loop);
+    }
+
+    private static boolean hasVertx() {
+        try {
+            Class.forName("io.vertx.core.Context", false, Caller.class.getClassLoader());
+            return true;
+        } catch (ClassNotFoundException plainMutiny) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.reactivelock.mutiny.internal;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscription;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Operators;
+import reactor.util.context.Context;
+
+/**
+ * A source that is subscribed, asked and cancelled on an event loop, and signals there. Reactor's {@code subscribeOn}
+ * cancels on any thread, and its {@code publishOn} requests ahead.
+ */
+final class Confined<T> extends Flux<T> {
+    private final Publisher<T> source;
+    private final EventLoop loop;
+    private final Consumer<T> onDropped;
+
+    Confined(Publisher<T> source, EventLoop loop, Consumer<T> onDropped) {
+        this.source = source;
+        this.loop = loop;
+        this.onDropped = onDropped;
+    }
+
+    @Override
+    public void subscribe(CoreSubscriber<? super T> downstream) {
+        Relay relay = new Relay(downstream);
+        downstream.onSubscribe(relay);
+        relay.onLoop(() -> {
+            if (!relay.isCancelled) {
+                source.subscribe(relay);
+            }
+        });
+    }
+
+    private final class Relay implements CoreSubscriber<T>, Subscription {
+        private final CoreSubscriber<? super T> downstream;
+        private final Operators.DeferredSubscription upstream = new Operators.DeferredSubscription();
+        private final AtomicInteger queuedSignals = new AtomicInteger();
+        private volatile boolean isCancelled;
+
+        Relay(CoreSubscriber<? super T> downstream) {
+            this.downstream = downstream;
+        }
+
+        @Override
+        public Context currentContext() {
+            return downstream.currentContext();
+        }
+
+        @Override
+        public void onSubscribe(Subscription subscription) {
+            onLoop(() -> upstream.set(subscription));
+        }
+
+        @Override
+        public void request(long count) {
+            onLoop(() -> upstream.request(count));
+        }
+
+        /** A call's cancel reaches its work without a second hop, so the work ends before the lock is released. */
+        @Override
+        public void cancel() {
+            isCancelled = true;
+            onLoop(upstream::cancel);
+        }
+
+        @Override
+        public void onNext(T item) {
+            inOrder(() -> {
+                if (isCancelled) {
+                    onDropped.accept(item);
+                } else {
+                    downstream.onNext(item);
+                }
+            });
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            end(() -> downstream.onError(failure));
+        }
+
+        @Override
+        public void onComplete() {
+            end(downstream::onComplete);
+        }
+
+        private void end(Runnable signal) {
+            inOrder(() -> {
+                if (!isCancelled) {
+                    signal.run();
+                }
+            });
+        }
+
+        private void onLoop(Runnable task) {
+            if (loop.isCurrent()) {
+                task.run();
+            } else {
+                loop.later(task);
+            }
+        }
+
+        private void inOrder(Runnable signal) {
+            if (queuedSignals.get() == 0 && loop.isCurrent()) {
+                signal.run();
+                return;
+            }
+            queuedSignals.incrementAndGet();
+            loop.later(() -> {
+                queuedSignals.decrementAndGet();
+                signal.run();
+            });
+        }
+    }
+}
