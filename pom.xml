@@ -473,6 +473,11 @@
         <artifactId>reactive-lock-mutiny</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-mutiny</artifactId>
+        <version>${project.version}</version>
+      </dependency>
 
       <dependency>
         <groupId>io.projectreactor.netty</groupId>

@@ -224,6 +224,11 @@
         <artifactId>reactive-lock-mutiny</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-mutiny</artifactId>
+        <version>${project.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

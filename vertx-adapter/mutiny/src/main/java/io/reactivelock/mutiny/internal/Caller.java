@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /**
  * The place where a call was subscribed. On the context of a Vert.x event loop, the call's work and its result return
@@ -50,6 +51,16 @@ public final class Caller {
 
     public <T> Flux<T> workMany(Supplier<Multi<? extends T>> work) {
         return loop == null ? Bridge.flux(work.get()) : confine(Bridge.flux(Multi.createFrom().deferred(work)));
+    }
+
+    /** Stores this caller in the Context of a call that was built earlier, for {@link #ofCall}. */
+    public Context register(Context context) {
+        return context.put(Caller.class, this);
+    }
+
+    /** Runs work like {@link #work}, at the caller that has registered for the surrounding call. */
+    public static <T> Mono<T> ofCall(Supplier<Uni<? extends T>> work) {
+        return Mono.deferContextual(context -> context.get(Caller.class).<T>work(work));
     }
 
     /** Tells whether a session of Hibernate Reactive on the caller's context has an open transaction. */

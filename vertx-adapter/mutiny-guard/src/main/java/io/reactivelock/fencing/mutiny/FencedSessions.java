@@ -1,0 +1,125 @@
+package io.reactivelock.fencing.mutiny;
+
+import io.reactivelock.CheckReturnValue;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.mutiny.MutinyLease;
+import io.reactivelock.mutiny.internal.Caller;
+import io.smallrye.mutiny.Uni;
+import io.vertx.core.impl.ContextInternal;
+import java.util.Objects;
+import java.util.function.Function;
+import org.hibernate.reactive.mutiny.Mutiny;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * Guarded transactions for Hibernate Reactive 3 and Panache. Thread-safe; needs no closing. {@link MutinyFencingGuard}
+ * describes threads and failures.
+ *
+ * <p>Each write has a new session, so it sees no entity that was loaded before the lock. The work runs on a copy of the
+ * subscriber's Vert.x context, where that session is the current one. Panache, {@code @WithTransaction} and {@code
+ * SessionFactory.withTransaction} therefore join the guarded transaction.
+ */
+@CheckReturnValue
+public final class FencedSessions {
+    /** The prefix of Panache's notes on the sessions that a request opens on demand, and closes at its end. */
+    private static final String ON_DEMAND = "hibernate.reactive.";
+
+    private final MutinyFencingGuard guard;
+    private final PersistenceUnit unit;
+
+    private FencedSessions(MutinyFencingGuard guard, Mutiny.SessionFactory factory) {
+        this.guard = Objects.requireNonNull(guard, "guard");
+        this.unit = new PersistenceUnit(Objects.requireNonNull(factory, "factory"), guard.pool());
+    }
+
+    /**
+     * Creates the guarded transactions of a persistence unit.
+     *
+     * @param guard the guard on the pool of that unit; each session uses a connection of this pool
+     * @param factory the unit's session factory, which must have one tenant
+     * @return the guarded transactions
+     */
+    public static FencedSessions create(MutinyFencingGuard guard, Mutiny.SessionFactory factory) {
+        return new FencedSessions(guard, factory);
+    }
+
+    /**
+     * Calls {@link #write(String, FencingToken, Function)} with the name and the token of a lease.
+     *
+     * @param lease the lease from {@link MutinyFencingGuard#withLock}
+     * @param work the reads and changes of the transaction
+     * @param <T> type of the item
+     * @return the work's item, after the commit
+     */
+    public <T> Uni<T> write(MutinyLease lease, Function<? super Mutiny.Session, Uni<? extends T>> work) {
+        return write(lease.name(), lease.token(), work);
+    }
+
+    /**
+     * Runs the work in a guarded transaction: begins, checks the token, calls the work, flushes and commits.
+     *
+     * <p>A stale token fails with {@link StaleTokenException} before the work. A failure of the work rolls back. So
+     * does a cancel before the commit, which is how a lost lease ends the transaction and its row locks. After {@code
+     * markForRollback()}, the item follows the rollback. Inside another transaction of Hibernate Reactive, the call
+     * fails with {@link IllegalStateException}, because no token would be checked for that transaction.
+     *
+     * <p>The session ends with the work. A later call of it, or of Panache from a detached part of the work, fails with
+     * a permanent {@link FencingGuardException} and logs a warning.
+     *
+     * @param resource the resource to write
+     * @param token the fencing token of the lease
+     * @param work the reads and changes of the transaction
+     * @param <T> type of the item
+     * @return the work's item, which may be null, after the commit
+     */
+    public <T> Uni<T> write(
+            String resource, FencingToken token, Function<? super Mutiny.Session, Uni<? extends T>> work) {
+        return run(resource, token, null, work);
+    }
+
+    /**
+     * Runs the work like {@link #write(String, FencingToken, Function)}, but at most once per operation. Use it for a
+     * write that is retried after an unknown outcome. The operation is recorded in the work's transaction.
+     *
+     * @param resource the resource to write
+     * @param token the fencing token of the lease
+     * @param operation an id that is unique within the resource and the same for each retry, 1 to 512 characters
+     * @param work the reads and changes of the transaction
+     * @param <T> type of the item
+     * @return the work's item after the commit, or a null item if the operation was already committed
+     */
+    public <T> Uni<T> writeOnce(
+            String resource,
+            FencingToken token,
+            String operation,
+            Function<? super Mutiny.Session, Uni<? extends T>> work) {
+        return run(resource, token, Objects.requireNonNull(operation, "operation"), work);
+    }
+
+    private <T> Uni<T> run(
+            String resource,
+            FencingToken token,
+            @Nullable String operation,
+            Function<? super Mutiny.Session, Uni<? extends T>> work) {
+        Function<Mutiny.Session, Uni<? extends T>> body = MutinyFencingGuard.decorated(work);
+        Uni<T> write = guard.lend(resource, token, operation, handle -> SessionTransaction.current().run(handle, body));
+        Uni<T> call = Caller.uni(caller -> caller.isInTransaction()
+                ? Mono.error(new IllegalStateException("the write to '" + resource + "' opens its own transaction, and"
+                        + " would not guard the one around it; remove that transaction, or open it inside the write"))
+                : caller.work(() -> new SessionTransaction(unit, ownContext()).around(write)));
+        // gives a context to a subscriber without one, so that its next step does not run on the write's own
+        return call.runSubscriptionOn(unit.contexts());
+    }
+
+    /** Copies the request's data, such as its CDI scope. The write's session then outlasts the write only there. */
+    private static ContextInternal ownContext() {
+        ContextInternal caller = ContextInternal.current();
+        ContextInternal own = caller.duplicate();
+        own.localContextData().putAll(caller.localContextData());
+        own.localContextData().keySet().removeIf(key -> key instanceof String name && name.startsWith(ON_DEMAND));
+        return own;
+    }
+}

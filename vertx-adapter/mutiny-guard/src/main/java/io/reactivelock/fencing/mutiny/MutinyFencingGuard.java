@@ -1,0 +1,253 @@
+package io.reactivelock.fencing.mutiny;
+
+import io.reactivelock.CheckReturnValue;
+import io.reactivelock.FencingToken;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.GrantRetry;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.SqlGuard;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.mutiny.MutinyLease;
+import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.mutiny.internal.Caller;
+import io.reactivelock.pgguard.internal.ClientInternals;
+import io.reactivelock.pgguard.internal.ClientPool;
+import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.infrastructure.Infrastructure;
+import io.vertx.mutiny.sqlclient.Pool;
+import io.vertx.mutiny.sqlclient.SqlConnection;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * A fencing guard on a pool of the Mutiny SQL client for PostgreSQL, MySQL or MariaDB. It rejects writes with stale
+ * tokens, and shares tables, rules and exceptions with the other SQL guards. Thread-safe; needs no closing.
+ *
+ * <p>Take the lock with {@link #withLock}, and read and write inside {@link #write(MutinyLease, Function)} or {@link
+ * FencedSessions#write(MutinyLease, Function)}. {@code docs/quarkus.md} shows an application.
+ *
+ * <p>Each subscription is a separate call. Its work and its result stay on the subscriber's Vert.x context. Invalid
+ * arguments throw. A rejected token fails with {@link StaleTokenException}, and a failure of the guard with {@link
+ * FencingGuardException}. Failures of your work pass through. The guard waits {@link
+ * FencingGuardOptions#replyTimeout()} for a connection and for each reply.
+ */
+@CheckReturnValue
+public final class MutinyFencingGuard {
+    private final io.vertx.sqlclient.Pool pool;
+    private final FencingGuardOptions options;
+    private final SqlGuard<io.vertx.sqlclient.SqlConnection> guard;
+
+    private MutinyFencingGuard(io.vertx.sqlclient.Pool pool, FencingGuardOptions options) {
+        this.pool = pool;
+        this.options = Objects.requireNonNull(options, "options");
+        ClientPool driver = new ClientPool(pool, ClientInternals.isMySql(pool));
+        this.guard = new SqlGuard<>(pool, new Transactions<>(driver, options), Leases.IN_CONTEXT);
+    }
+
+    /**
+     * Creates a guard with the default options. The first guard in a JVM blocks while it reads its SQL from the class
+     * path.
+     *
+     * @param pool the source of connections; the guard never closes it
+     * @return the guard
+     */
+    public static MutinyFencingGuard create(Pool pool) {
+        return create(pool, FencingGuardOptions.defaults());
+    }
+
+    /**
+     * Creates a guard. The first guard in a JVM blocks while it reads its SQL from the class path.
+     *
+     * @param pool the source of connections; the guard never closes it
+     * @param options the guard's timeouts and other settings
+     * @return the guard
+     */
+    public static MutinyFencingGuard create(Pool pool, FencingGuardOptions options) {
+        return new MutinyFencingGuard(
+                withoutProxy(Objects.requireNonNull(pool, "pool").getDelegate()), options);
+    }
+
+    /** The proxy that Quarkus puts around a bean would hide the pool's kind of database. */
+    private static io.vertx.sqlclient.Pool withoutProxy(io.vertx.sqlclient.Pool pool) {
+        try {
+            return (io.vertx.sqlclient.Pool)
+                    pool.getClass().getMethod("arc_contextualInstance").invoke(pool);
+        } catch (NoSuchMethodException noProxy) {
+            return pool;
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalArgumentException("pool must be a bean that Quarkus can create", e);
+        }
+    }
+
+    /**
+     * Creates missing tables and functions, and upgrades older versions of them. Changes no fence. The call can be
+     * repeated, even concurrently. Cancelling stops only the wait.
+     *
+     * @return a null item when the schema is up to date
+     */
+    public Uni<Void> createSchema() {
+        return onCaller(guard.createSchema());
+    }
+
+    /**
+     * Checks that the tables and functions of this version exist, for an application whose migration tool creates them.
+     * A missing object fails with a permanent {@link FencingGuardException} that names it.
+     *
+     * @return a null item if nothing is missing
+     */
+    public Uni<Void> verifySchema() {
+        return onCaller(guard.verifySchema());
+    }
+
+    /**
+     * Makes a table reject unguarded writes from any client. A write passes only if the row's resource was checked in
+     * the same transaction. The call can be repeated. Cancelling stops only the wait. See {@code docs/fencing.md}.
+     *
+     * @param table the table name as in SQL, such as {@code stock} or {@code shop.stock}
+     * @param resource an SQL expression over the row's columns, such as {@code 'item:' || sku}. It runs as code, so
+     *     never build it from user input
+     * @return a null item when the table is protected
+     */
+    public Uni<Void> enforce(String table, String resource) {
+        return onCaller(guard.enforce(table, resource));
+    }
+
+    /**
+     * Undoes {@link #enforce}. The call can be repeated. Cancelling stops only the wait.
+     *
+     * @param table the table name as in SQL
+     * @return a null item when the table accepts unguarded writes again
+     */
+    public Uni<Void> lift(String table) {
+        return onCaller(guard.lift(table));
+    }
+
+    /**
+     * Makes the token the highest of its resource, in a transaction of its own. After the commit, lower tokens are
+     * rejected, and their earlier writes are visible. {@link #withLock} calls this for its lock name. The call is safe
+     * to retry. Cancelling does not stop a statement that was already sent.
+     *
+     * @param resource the resource to write, 1 to 512 characters
+     * @param token the fencing token of the lease
+     * @return a null item when the advance is committed
+     */
+    public Uni<Void> advance(String resource, FencingToken token) {
+        return onCaller(guard.advance(resource, token));
+    }
+
+    /**
+     * Acquires the lock, advances the resource of the same name, runs the work and releases the lock.
+     *
+     * <p>A rejected advance means that the lock backend has lost its token counter. The guard then acquires the lock
+     * again with a token above the database's highest. After {@link FencingGuardOptions#grants()} grants, it fails with
+     * {@link StaleTokenException}. See {@link MutinyLockClient#withLock} for the item, cancellation, a lost lease and
+     * other failures.
+     *
+     * @param locks the lock client
+     * @param request the lock to acquire
+     * @param work the work to run while the lock is held; only its guarded writes are checked
+     * @param <T> type of the item
+     * @return the work's item
+     */
+    public <T> Uni<T> withLock(
+            MutinyLockClient locks, LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
+        Objects.requireNonNull(locks, "locks");
+        return grant(locks, GrantRetry.first(request, options), decorated(work));
+    }
+
+    /**
+     * Calls {@link #write(String, FencingToken, Function)} with the name and the token of a lease.
+     *
+     * @param lease the lease from {@link #withLock}
+     * @param work the statements to run
+     * @param <T> type of the item
+     * @return the work's item, after the commit
+     */
+    public <T> Uni<T> write(MutinyLease lease, Function<? super SqlConnection, Uni<? extends T>> work) {
+        return write(lease.name(), lease.token(), work);
+    }
+
+    /**
+     * Runs the work in a guarded transaction: begins, checks the token, calls the work and commits.
+     *
+     * <p>A failure of the work rolls back. So does a cancel before the commit, which is how a lost lease ends the
+     * transaction and its row locks. If the connection is lost during the commit, the outcome is unknown.
+     *
+     * <p>The work's connection ends with the work. A later statement fails with a permanent {@link
+     * FencingGuardException} and logs a warning. The commit waits for statements that are still running, and a rollback
+     * interrupts them.
+     *
+     * @param resource the resource to write
+     * @param token the fencing token of the lease
+     * @param work the statements to run. Its connection refuses {@code begin()} and ignores {@code close()}
+     * @param <T> type of the item
+     * @return the work's item, which may be null, after the commit
+     */
+    public <T> Uni<T> write(
+            String resource, FencingToken token, Function<? super SqlConnection, Uni<? extends T>> work) {
+        return lend(resource, token, null, wrapped(work));
+    }
+
+    /**
+     * Runs the work like {@link #write(String, FencingToken, Function)}, but at most once per operation. Use it for a
+     * write that is retried after an unknown outcome. The operation is recorded in the work's transaction.
+     *
+     * @param resource the resource to write
+     * @param token the fencing token of the lease
+     * @param operation an id that is unique within the resource and the same for each retry, 1 to 512 characters
+     * @param work the statements to run
+     * @param <T> type of the item
+     * @return the work's item after the commit, or a null item if the operation was already committed
+     */
+    public <T> Uni<T> writeOnce(
+            String resource,
+            FencingToken token,
+            String operation,
+            Function<? super SqlConnection, Uni<? extends T>> work) {
+        return lend(resource, token, Objects.requireNonNull(operation, "operation"), wrapped(work));
+    }
+
+    io.vertx.sqlclient.Pool pool() {
+        return pool;
+    }
+
+    /** Runs work on the handle of a guarded transaction. */
+    <T> Uni<T> lend(
+            String resource,
+            FencingToken token,
+            @Nullable String operation,
+            Function<io.vertx.sqlclient.SqlConnection, Uni<? extends T>> work) {
+        Mono<T> write = guard.write(resource, token, operation, handle -> Caller.<T>ofCall(() -> work.apply(handle)));
+        return onCaller(write);
+    }
+
+    /** Decorates the function as Mutiny's own operators do, so that context propagation applies to it. */
+    static <A, R> Function<A, R> decorated(Function<? super A, R> work) {
+        Objects.requireNonNull(work, "work");
+        return Infrastructure.decorate(
+                (Function<A, R>) argument -> Objects.requireNonNull(work.apply(argument), "the work returned null"));
+    }
+
+    private static <R> Function<io.vertx.sqlclient.SqlConnection, R> wrapped(Function<? super SqlConnection, R> work) {
+        return MutinyFencingGuard.<SqlConnection, R>decorated(work).compose(SqlConnection::newInstance);
+    }
+
+    private static <T> Uni<T> onCaller(Mono<T> call) {
+        return Caller.uni(caller -> call.contextWrite(caller::register));
+    }
+
+    private <T> Uni<T> grant(MutinyLockClient locks, GrantRetry retry, Function<MutinyLease, Uni<? extends T>> work) {
+        return locks.<T>withLock(retry.request(), lease -> advance(lease.name(), lease.token())
+                        .onFailure()
+                        .transform(retry::advanceFailed)
+                        .<T>chain(() -> work.apply(lease)))
+                .onFailure()
+                .recoverWithUni(failure -> retry.<Uni<? extends T>>failed(
+                        failure, next -> grant(locks, next, work), Uni.createFrom()::failure));
+    }
+}

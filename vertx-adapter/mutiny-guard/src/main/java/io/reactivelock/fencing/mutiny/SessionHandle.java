@@ -1,0 +1,73 @@
+package io.reactivelock.fencing.mutiny;
+
+import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.Handle;
+import io.smallrye.mutiny.Uni;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Objects;
+import java.util.function.Function;
+import org.hibernate.reactive.mutiny.Mutiny;
+import org.hibernate.reactive.mutiny.impl.MutinySessionImpl;
+import org.hibernate.reactive.session.ReactiveConnectionSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The session in a user's work. Its statements pass the gate of its connection. This handle also refuses a late change
+ * that needs no statement, and would be dropped silently.
+ */
+final class SessionHandle extends Handle {
+    private final SessionTransaction transaction;
+
+    private SessionHandle(Mutiny.Session session, Gate gate, SessionTransaction transaction) {
+        super(session, gate);
+        this.transaction = transaction;
+    }
+
+    /** The second interface lets the lock client see the open transaction. */
+    static Mutiny.Session of(Mutiny.Session session, Gate gate, SessionTransaction transaction) {
+        Class<?>[] types = {Mutiny.Session.class, ReactiveConnectionSupplier.class};
+        return (Mutiny.Session) Proxy.newProxyInstance(
+                Mutiny.Session.class.getClassLoader(), types, new SessionHandle(session, gate, transaction));
+    }
+
+    @Override
+    protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
+        return switch (method.getName()) {
+            // Panache would replace a closed session with a new one, which no guard checks
+            case "isOpen" -> true;
+            case "close" -> Uni.createFrom().voidItem();
+            case "currentTransaction" -> transaction;
+            case "getReactiveConnection" -> ((MutinySessionImpl) target).getReactiveConnection();
+            case "toString" -> target.toString();
+            case "withTransaction" -> unlessLate(join(arguments[0]));
+            default -> forward(method, arguments);
+        };
+    }
+
+    private @Nullable Object forward(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
+        if (method.getReturnType() == Uni.class) {
+            return unlessLate(isLate() ? Uni.createFrom().nothing() : (Uni<?>) method.invoke(target, arguments));
+        }
+        if (isLate()) {
+            throw gate.late();
+        }
+        return method.invoke(target, arguments);
+    }
+
+    @SuppressWarnings("unchecked") // the parameter of Session.withTransaction
+    private Uni<?> join(@Nullable Object work) {
+        Function<Mutiny.Transaction, Uni<?>> part =
+                (Function<Mutiny.Transaction, Uni<?>>) Objects.requireNonNull(work, "work");
+        return Uni.createFrom().deferred(() -> part.apply(transaction));
+    }
+
+    /** Decides at the subscription, because the work can build an operation early. */
+    private Uni<?> unlessLate(Uni<?> operation) {
+        return Uni.createFrom().deferred(() -> isLate() ? Uni.createFrom().failure(gate.late()) : operation);
+    }
+
+    private boolean isLate() {
+        return transaction.hasWorkEnded() || gate.isRevoked();
+    }
+}

@@ -1,0 +1,306 @@
+package io.reactivelock.fencing.mutiny;
+
+import static io.reactivelock.fencing.mutiny.Shop.PATIENCE;
+import static io.reactivelock.fencing.mutiny.Shop.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.mutiny.MutinyLease;
+import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.helpers.test.UniAssertSubscriber;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.mutiny.sqlclient.SqlConnection;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hibernate.reactive.mutiny.Mutiny;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The guard on one database, with the libraries of Quarkus 3. */
+abstract class MutinyGuardContract {
+    private final Shop shop;
+    private final String sku = UUID.randomUUID().toString();
+    private final LockRequest request = LockRequest.of("item:" + sku).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
+    private final InMemoryLockBackend server = InMemoryLockBackend.create();
+    private final MutinyLockClient locks = MutinyLockClient.create(server);
+
+    enum Client {
+        SQL,
+        HIBERNATE
+    }
+
+    MutinyGuardContract(Shop shop) {
+        this.shop = shop;
+    }
+
+    @BeforeEach
+    void addTheItem() {
+        await(shop.pool.query("INSERT INTO item VALUES ('" + sku + "', 0)").execute());
+    }
+
+    @AfterEach
+    void closeTheClient() {
+        await(locks.close());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void concurrentSalesLoseNoUpdate(Client client) {
+        List<Uni<Object>> sales = Stream.generate(() -> locked(lease -> write(client, lease, Supplier::get)))
+                .limit(20)
+                .toList();
+
+        await(Uni.join().all(sales).andFailFast());
+
+        assertThat(sold()).isEqualTo(20);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rejectsAStaleHolder(Client client) {
+        Uni<Object> sale = locked(lease -> shop.guard
+                .advance(lease.name(), later(lease))
+                .chain(() -> write(client, lease, Supplier::get)));
+
+        assertThatThrownBy(() -> await(sale)).isInstanceOf(StaleTokenException.class);
+        assertThat(sold()).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aLostLeaseEndsTheTransactionAndItsRowLocks(Client client) { // E13
+        CompletableFuture<Void> written = new CompletableFuture<>();
+        UniAssertSubscriber<Object> paused = locked(lease -> write(client, lease, sell -> sell.get()
+                        .invoke(() -> written.complete(null))
+                        .chain(() -> Uni.createFrom().nothing())))
+                .subscribe()
+                .withSubscriber(UniAssertSubscriber.create());
+        await(Uni.createFrom().completionStage(written));
+
+        server.endLease(request.name());
+
+        paused.awaitFailure(PATIENCE).assertFailedWith(LeaseLostException.class);
+        await(locked(lease -> write(client, lease, Supplier::get)));
+        assertThat(sold()).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void refusesADetachedSaleAfterTheWork(Client client) { // E22
+        CompletableFuture<Uni<?>> detached = new CompletableFuture<>();
+        await(locked(lease -> write(client, lease, sell -> {
+            Context own = Vertx.currentContext();
+            detached.complete(Uni.createFrom()
+                    .deferred(sell::get)
+                    .runSubscriptionOn(task -> own.runOnContext(nothing -> task.run())));
+            return sell.get();
+        })));
+
+        assertThatThrownBy(() -> await(detached.join()))
+                .isInstanceOf(FencingGuardException.class)
+                .hasMessageContaining("the work has ended");
+        assertThat(sold()).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aFailureRollsBackAndPassesThrough(Client client) {
+        RuntimeException failure = new RuntimeException("declined");
+
+        Uni<Object> sale = locked(lease -> write(client, lease, sell -> sell.get().onItem().failWith(() -> failure)));
+
+        assertThatThrownBy(() -> await(sale)).isSameAs(failure);
+        assertThat(sold()).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void seesTheDataOfTheRequestAndReturnsToItsContext(Client client) {
+        List<Object> seen = new CopyOnWriteArrayList<>();
+
+        await(shop.request(() -> {
+            Context context = Vertx.currentContext();
+            context.putLocal("user", "ada");
+            return shop.guard.withLock(locks, request, lease -> write(client, lease, sell -> sell.get()
+                            .invoke(() -> seen.add(Vertx.currentContext().getLocal("user"))))
+                    .invoke(() -> seen.add(context.equals(Vertx.currentContext()))));
+        }));
+
+        assertThat(seen).containsExactly("ada", true);
+    }
+
+    @Test
+    void acquiresAgainAboveTheFenceOfALostCounter() {
+        MutinyLease first = await(locks.acquire(request));
+        await(shop.guard.advance(first.name(), later(first)).call(first::release));
+
+        Object token = await(locked(lease -> Uni.createFrom().item(lease.token().value())));
+
+        assertThat((Long) token).isGreaterThan(later(first).value());
+    }
+
+    @Test
+    void writesOncePerOperation() {
+        await(locked(lease -> shop.guard
+                .writeOnce(lease.name(), lease.token(), "first", this::sell)
+                .chain(() -> shop.guard.writeOnce(lease.name(), lease.token(), "first", this::sell))
+                .chain(() -> shop.sessions.writeOnce(lease.name(), lease.token(), "second", this::change))
+                .chain(() -> shop.sessions.writeOnce(lease.name(), lease.token(), "second", this::change))));
+
+        assertThat(sold()).isEqualTo(2);
+    }
+
+    @Test
+    void anEnforcedTableAcceptsOnlyGuardedSessions() {
+        await(shop.guard.verifySchema().call(() -> shop.guard.enforce("item", "concat('item:', sku)")));
+        try {
+            assertThatThrownBy(() -> await(locked(lease -> sellUnguarded()))).hasMessageContaining("FG005");
+            await(locked(lease -> shop.sessions.write(lease, this::change)));
+        } finally {
+            await(shop.guard.lift("item"));
+        }
+
+        await(shop.request(this::sellUnguarded));
+        assertThat(sold()).isEqualTo(2);
+    }
+
+    @Test
+    void aQuerySeesTheUnflushedChangesOfItsSession() {
+        Object seen = await(locked(lease -> shop.sessions.write(lease, session -> change(session)
+                .chain(() -> session.createSelectionQuery("select sold from Item where sku = :sku", Integer.class)
+                        .setParameter("sku", sku)
+                        .getSingleResult()))));
+
+        assertThat(seen).isEqualTo(1);
+    }
+
+    @Test
+    void ignoresAnEntityThatWasLoadedBeforeTheLock() {
+        await(shop.request(() -> shop.factory.withSession(outer -> outer.find(Item.class, sku)
+                .call(() -> shop.pool.query("UPDATE item SET sold = 5 WHERE sku = '" + sku + "'").execute())
+                .call(() -> shop.guard.withLock(locks, request, lease -> shop.sessions.write(lease, this::change)))
+                .invoke(() -> assertThat(shop.factory.getCurrentSession()).isSameAs(outer)))));
+
+        assertThat(sold()).isEqualTo(6);
+    }
+
+    @Test
+    void markForRollbackKeepsTheItem() {
+        Object item = await(locked(lease -> shop.sessions.write(lease, session -> change(session)
+                .call(session::flush)
+                .invoke(() -> session.currentTransaction().markForRollback())
+                .replaceWith("sold out"))));
+
+        assertThat(item).isEqualTo("sold out");
+        assertThat(sold()).isZero();
+    }
+
+    @Test
+    void refusesALatePersistAndALateQueryThatWereBuiltEarly() { // E22
+        List<Uni<?>> late = new CopyOnWriteArrayList<>();
+        await(locked(lease -> shop.sessions.write(lease, session -> {
+            Context own = Vertx.currentContext();
+            Stream.of(
+                            session.persist(new Item(sku + "+")),
+                            session.createNativeQuery("UPDATE item SET sold = 9 WHERE sku = '" + sku + "'")
+                                    .executeUpdate())
+                    .forEach(each -> late.add(each.runSubscriptionOn(task -> own.runOnContext(nothing -> task.run()))));
+            return change(session);
+        })));
+
+        assertThatThrownBy(() -> await(late.get(0))).isInstanceOf(FencingGuardException.class);
+        assertThatThrownBy(() -> await(late.get(1))).hasMessageMatching(".*(closed|the work has ended).*");
+        assertThat(sold()).isOne();
+    }
+
+    @Test
+    void aSubscriberWithoutAContextContinuesOutsideTheWrite() {
+        MutinyLease lease = advanced(request);
+
+        await(shop.sessions.write(lease, this::change).chain(this::sellUnguarded));
+
+        assertThat(sold()).isEqualTo(2);
+    }
+
+    @Test
+    void rejectsALockInsideATransaction() {
+        Uni<Object> lock = locks.withLock(request, lease -> Uni.createFrom().voidItem());
+        Uni<Object> tryLock = locks.tryWithLock(request, lease -> Uni.createFrom().voidItem());
+        MutinyLease other = advanced(LockRequest.of("other:" + sku).leaseTime(PATIENCE));
+
+        assertThat(List.<Supplier<Uni<?>>>of(
+                        () -> shop.factory.withTransaction(session -> lock),
+                        () -> shop.factory.withStatelessTransaction(session -> tryLock),
+                        () -> shop.sessions.write(other, session -> lock)))
+                .allSatisfy(call -> assertThatThrownBy(() -> await(shop.request(call::get)))
+                        .isInstanceOf(IllegalStateException.class)
+                        .hasMessageContaining("'item:" + sku + "' would be released before the transaction"));
+    }
+
+    @Test
+    void rejectsAWriteInsideAnUnguardedTransaction() {
+        Uni<Object> sale =
+                locked(lease -> shop.factory.withTransaction(outer -> shop.sessions.write(lease, this::change)));
+
+        assertThatThrownBy(() -> await(sale))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("opens its own transaction");
+    }
+
+    private MutinyLease advanced(LockRequest lock) {
+        return await(locks.acquire(lock).call(lease -> shop.guard.advance(lease.name(), lease.token())));
+    }
+
+    private Uni<Object> locked(Function<MutinyLease, Uni<?>> work) {
+        return shop.request(() -> shop.guard.withLock(locks, request, work));
+    }
+
+    /** Runs work that can sell the item. With Hibernate, a sale finds its session as Panache does. */
+    private Uni<Object> write(Client client, MutinyLease lease, Function<Supplier<Uni<?>>, Uni<?>> work) {
+        return switch (client) {
+            case SQL -> shop.guard.write(lease, connection -> work.apply(() -> sell(connection)));
+            case HIBERNATE ->
+                shop.sessions.write(lease, session -> work.apply(
+                        () -> shop.factory.withTransaction(current -> change(current).call(current::flush))));
+        };
+    }
+
+    private Uni<?> sell(SqlConnection connection) {
+        String ofItem = " WHERE sku = '" + sku + "'";
+        return connection.query("SELECT sold FROM item" + ofItem).execute().chain(rows -> connection
+                .preparedQuery("UPDATE item SET sold = " + (rows.iterator().next().getInteger(0) + 1) + ofItem)
+                .execute());
+    }
+
+    private Uni<Item> sellUnguarded() {
+        return shop.factory.withTransaction(this::change);
+    }
+
+    private Uni<Item> change(Mutiny.Session session) {
+        return session.find(Item.class, sku).invoke(item -> item.sold++);
+    }
+
+    private long sold() {
+        return shop.number("SELECT sold FROM item WHERE sku = '" + sku + "'");
+    }
+
+    private static FencingToken later(MutinyLease lease) {
+        return new FencingToken(lease.token().value() + 1000, lease.token().holder());
+    }
+}
