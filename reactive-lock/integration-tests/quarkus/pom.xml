@@ -11,22 +11,11 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <quarkus.version>3.38.2</quarkus.version>
+    <quarkus.version>3.33.2</quarkus.version>
   </properties>
 
   <dependencyManagement>
     <dependencies>
-      <!-- the version that the PostgreSQL driver requires; the BOM would set a newer one -->
-      <dependency>
-        <groupId>com.ongres.scram</groupId>
-        <artifactId>scram-client</artifactId>
-        <version>3.2</version>
-      </dependency>
-      <dependency>
-        <groupId>com.ongres.scram</groupId>
-        <artifactId>scram-common</artifactId>
-        <version>3.2</version>
-      </dependency>
       <dependency>
         <groupId>io.quarkus.platform</groupId>
         <artifactId>quarkus-bom</artifactId>
@@ -55,21 +44,20 @@
       <artifactId>quarkus-rest</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.quarkus</groupId>
+      <artifactId>quarkus-hibernate-reactive-panache</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quarkus</groupId>
+      <artifactId>quarkus-reactive-pg-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-mutiny</artifactId>
+      <artifactId>fencing-guard-mutiny</artifactId>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-redis</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
-      <artifactId>fencing-guard</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.r2dbc</groupId>
-      <artifactId>r2dbc-pool</artifactId>
-      <version>1.0.2.RELEASE</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>

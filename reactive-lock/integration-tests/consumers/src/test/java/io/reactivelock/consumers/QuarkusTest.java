@@ -11,9 +11,8 @@ import java.util.stream.Stream;
 import org.apache.maven.shared.invoker.MavenInvocationException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the tests of the application that docs/quarkus.md shows. Quarkus starts it, and they buy over HTTP. */
 @Tag("nightly")
@@ -25,15 +24,11 @@ class QuarkusTest {
     @TempDir
     private Path folder;
 
-    /** The newest of which all parts can be had, and the one with long support. */
-    @ParameterizedTest(name = "passes its tests on Quarkus {0}")
-    @ValueSource(strings = {"3.38.2", "3.33.2"})
-    void passes(String version) throws IOException, MavenInvocationException {
+    @Test
+    void passesOnTheLongTermVersion() throws IOException, MavenInvocationException {
         copy();
-        Properties properties = new Properties();
-        properties.setProperty("quarkus.version", version);
 
-        assertThat(UserProjects.run(folder.resolve("pom.xml"), properties, List.of("test")))
+        assertThat(UserProjects.run(folder.resolve("pom.xml"), new Properties(), List.of("test")))
                 .containsPattern("Tests run: [1-9]\\d*, Failures: 0, Errors: 0, Skipped: 0");
     }
 

@@ -25,9 +25,9 @@ class QuarkusPageTest {
     @DisplayName("shows the code, the settings and the dependencies of the application that is tested")
     void showsTheApplication() throws IOException {
         List<String> lines = Files.readAllLines(Pages.ROOT.resolve(PAGE));
-        int start = lines.indexOf("## With Quarkus"); // the sections above it show plain Mutiny
+        int end = lines.indexOf("## Plain Mutiny");
         List<Snippet> snippets = Pages.ofMarkdown(PAGE, lines).stream()
-                .filter(snippet -> snippet.line() > start)
+                .filter(snippet -> snippet.line() < end)
                 .toList();
         String files = files();
         String pom = bare(Files.readString(APPLICATION.resolve("pom.xml")));

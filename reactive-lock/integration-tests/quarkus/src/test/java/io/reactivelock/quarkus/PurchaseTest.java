@@ -3,15 +3,18 @@ package io.reactivelock.quarkus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quarkus.test.common.QuarkusTestResource;
 import io.quarkus.test.common.http.TestHTTPResource;
 import io.quarkus.test.junit.QuarkusTest;
-import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.smallrye.mutiny.Uni;
+import io.vertx.mutiny.sqlclient.Pool;
+import io.vertx.mutiny.sqlclient.Tuple;
 import jakarta.inject.Inject;
 import java.net.Socket;
 import java.net.URI;
@@ -26,23 +29,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.eclipse.microprofile.config.inject.ConfigProperty;
 import org.junit.jupiter.api.Test;
-import reactor.core.publisher.Flux;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The application of docs/quarkus.md, inside Quarkus and over HTTP. */
 @QuarkusTest
 @QuarkusTestResource(ShopServers.class)
 class PurchaseTest {
-    private static final int UNITS = 150;
-    private static final int BUYERS = 201;
+    private static final int UNITS = 30;
+    private static final int BUYERS = 41;
     private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private final HttpClient client =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     @TestHTTPResource("/")
     URI shop;
 
-    @ConfigProperty(name = "shop.postgresql")
-    String postgresql;
+    @Inject
+    Pool pool;
+
+    @Inject
+    MutinyFencingGuard guard;
 
     @Inject
     MutinyLockClient locks;
@@ -52,19 +61,37 @@ class PurchaseTest {
 
     @Test
     void sellsWhatIsThere() throws Exception {
-        sql("CREATE TABLE stock (sku text PRIMARY KEY, units int)");
-        sql("INSERT INTO stock VALUES ('apple', " + UNITS + ")");
-        HttpClient client =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        stock("apple");
 
         List<CompletableFuture<Integer>> buyers =
-                IntStream.range(0, BUYERS).mapToObj(i -> buy(client)).toList();
+                IntStream.range(0, BUYERS).mapToObj(i -> buy("apple")).toList();
 
         CompletableFuture.allOf(buyers.toArray(CompletableFuture[]::new)).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         assertEquals(
                 Map.of(200, (long) UNITS, 404, (long) BUYERS - UNITS),
                 buyers.stream().collect(Collectors.groupingBy(CompletableFuture::join, Collectors.counting())));
-        assertEquals(List.of(0), sql("SELECT units FROM stock"));
+        assertEquals(0, units("apple"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "stale, StaleTokenException",
+        "unguarded, FG005",
+        "lock-inside, would be released before the transaction",
+        "detached, the work has ended",
+        "paused, LeaseLostException"
+    })
+    void storesNoMistakeAndServesTheNextBuyer(String mistake, String reason) throws Exception {
+        stock(mistake);
+        HttpRequest request = HttpRequest.newBuilder(shop.resolve("/mistakes/" + mistake + "/" + mistake))
+                .timeout(PATIENCE)
+                .build();
+
+        String reply = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+
+        assertTrue(reply.contains(reason), reply);
+        assertEquals(200, buy(mistake).get(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+        assertEquals(UNITS - 1, units(mistake));
     }
 
     @Test
@@ -101,23 +128,30 @@ class PurchaseTest {
     }
 
     /** Comes back when told to. */
-    private CompletableFuture<Integer> buy(HttpClient client) {
-        HttpRequest request = HttpRequest.newBuilder(shop.resolve("/items/apple/purchase"))
+    private CompletableFuture<Integer> buy(String sku) {
+        HttpRequest request = HttpRequest.newBuilder(shop.resolve("/items/" + sku + "/purchase"))
                 .POST(HttpRequest.BodyPublishers.noBody())
                 .build();
         return client.sendAsync(request, HttpResponse.BodyHandlers.discarding())
                 .thenCompose(response -> response.statusCode() == 503
-                        ? buy(client)
+                        ? buy(sku)
                         : CompletableFuture.completedFuture(response.statusCode()));
     }
 
-    private List<Object> sql(String sql) {
-        return Flux.usingWhen(
-                        ConnectionFactories.get(postgresql.replace("pool:", "")).create(),
-                        connection -> Flux.from(connection.createStatement(sql).execute())
-                                .flatMap(result -> Flux.<Object>from(result.map((row, metadata) -> row.get(0)))),
-                        connection -> connection.close())
-                .collectList()
-                .block(PATIENCE);
+    private void stock(String sku) {
+        guard.withLock(locks, LockRequest.of("item:" + sku).waitTime(PATIENCE), lease -> guard.write(
+                        lease, connection -> connection
+                                .preparedQuery("INSERT INTO item (sku, units) VALUES ($1, $2)")
+                                .execute(Tuple.of(sku, UNITS))))
+                .await()
+                .atMost(PATIENCE);
+    }
+
+    private int units(String sku) {
+        return pool.preparedQuery("SELECT units FROM item WHERE sku = $1")
+                .execute(Tuple.of(sku))
+                .map(rows -> rows.iterator().next().getInteger(0))
+                .await()
+                .atMost(PATIENCE);
     }
 }

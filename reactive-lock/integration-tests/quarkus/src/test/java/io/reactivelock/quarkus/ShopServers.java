@@ -5,7 +5,7 @@ import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.util.Map;
 
-/** A Redis and a PostgreSQL for the application. */
+/** A Redis and a PostgreSQL for the application. Hibernate creates the table of the page. */
 public final class ShopServers implements QuarkusTestResourceLifecycleManager {
     @Override
     public Map<String, String> start() {
@@ -13,14 +13,14 @@ public final class ShopServers implements QuarkusTestResourceLifecycleManager {
         return Map.of(
                 "shop.redis",
                 RedisServer.shared().uri(),
-                "shop.postgresql",
-                "r2dbc:pool:postgresql://%s:%s@%s:%d/%s"
-                        .formatted(
-                                postgres.username(),
-                                postgres.password().isEmpty() ? "unused" : postgres.password(),
-                                postgres.host(),
-                                postgres.port(),
-                                postgres.database()));
+                "quarkus.datasource.reactive.url",
+                "postgresql://%s:%d/%s".formatted(postgres.host(), postgres.port(), postgres.database()),
+                "quarkus.datasource.username",
+                postgres.username(),
+                "quarkus.datasource.password",
+                postgres.password().isEmpty() ? "unused" : postgres.password(),
+                "quarkus.hibernate-orm.schema-management.strategy",
+                "drop-and-create");
     }
 
     /** The servers end with the JVM. */
