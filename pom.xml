@@ -73,6 +73,13 @@
     <jakarta-cdi.version>4.1.0</jakarta-cdi.version>
     <jakarta-rest.version>3.1.0</jakarta-rest.version>
     <microprofile-config.version>3.1</microprofile-config.version>
+    <!-- the long-term Quarkus and its libraries, on which the guard for Mutiny is built and tested -->
+    <quarkus-lts.version>3.33.2</quarkus-lts.version>
+    <quarkus-lts.vertx.version>4.5.27</quarkus-lts.vertx.version>
+    <quarkus-lts.netty.version>4.1.133.Final</quarkus-lts.netty.version>
+    <quarkus-lts.mutiny.version>3.1.1</quarkus-lts.mutiny.version>
+    <quarkus-lts.mutiny-vertx.version>3.21.6</quarkus-lts.mutiny-vertx.version>
+    <quarkus-lts.hibernate-reactive.version>3.2.11.Final</quarkus-lts.hibernate-reactive.version>
     <!-- and what it brings, for those of its users who have no other -->
     <spring-boot.version>4.1.2</spring-boot.version>
     <micrometer.version>1.17.2</micrometer.version>

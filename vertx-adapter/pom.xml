@@ -14,12 +14,6 @@
   <properties>
     <!-- the versions that Vert.x requires -->
     <jackson-core.version>2.21.8</jackson-core.version>
-    <!-- the versions of Quarkus 3.33, on which the guard for Mutiny is built and tested -->
-    <quarkus-lts.vertx.version>4.5.27</quarkus-lts.vertx.version>
-    <quarkus-lts.netty.version>4.1.133.Final</quarkus-lts.netty.version>
-    <quarkus-lts.mutiny.version>3.1.1</quarkus-lts.mutiny.version>
-    <quarkus-lts.mutiny-vertx.version>3.21.6</quarkus-lts.mutiny-vertx.version>
-    <quarkus-lts.hibernate-reactive.version>3.2.11.Final</quarkus-lts.hibernate-reactive.version>
   </properties>
 
   <modules>
@@ -30,4 +24,19 @@
     <module>mutiny-guard</module>
     <module>mutiny-relocation</module>
   </modules>
+
+  <profiles>
+    <!-- -Dpublished leaves these tests out -->
+    <profile>
+      <id>generated-tests</id>
+      <activation>
+        <property>
+          <name>!published</name>
+        </property>
+      </activation>
+      <modules>
+        <module>generated-tests</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

@@ -24,6 +24,7 @@ import reactor.core.publisher.Mono;
 final class Director implements AutoCloseable {
     private final Database database;
     private final Ledger ledger;
+    private final Target.Factory targets;
     private final Function<Target, Map<String, EntryPoint>> entryPoints;
     private final InMemoryLockBackend backend = InMemoryLockBackend.create();
     private final LockClient locks = LockClient.create(backend);
@@ -33,9 +34,10 @@ final class Director implements AutoCloseable {
 
     private record Instance(Target target, Map<String, EntryPoint> entryPoints) {}
 
-    Director(Database database, Function<Target, Map<String, EntryPoint>> entryPoints) {
+    Director(Database database, Target.Factory targets, Function<Target, Map<String, EntryPoint>> entryPoints) {
         this.database = database;
         this.ledger = new Ledger(database);
+        this.targets = targets;
         this.entryPoints = entryPoints;
         connect();
         await("the schema", first.target().createSchema());
@@ -48,8 +50,7 @@ final class Director implements AutoCloseable {
     }
 
     private Instance instance(int slot) {
-        Target target =
-                database.pair().isVertx() ? new VertxTarget(database, locks) : new R2dbcTarget(database, locks, slot);
+        Target target = targets.create(database, locks, slot);
         return new Instance(target, entryPoints.apply(target));
     }
 

@@ -2,6 +2,7 @@ package io.reactivelock.generated.programs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LockClient;
 import io.reactivelock.generated.Database;
 import io.reactivelock.generated.Pair;
 import io.reactivelock.generated.Seeds;
@@ -31,8 +32,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Generated work through each entry point that lends a connection. {@link Fault} lists the promises. */
 @Execution(ExecutionMode.CONCURRENT)
 class GeneratedProgramsTest {
-    private static final Seeds SEEDS = Seeds.fromProperties("reactivelock.programs", 640);
-
     /** Fewer programs say nothing about the share that commits, or that tries a stray write. */
     private static final int SAMPLE = 80;
 
@@ -89,6 +88,14 @@ class GeneratedProgramsTest {
             return Pair.of(server);
         }
 
+        Seeds seeds() {
+            return Seeds.fromProperties("reactivelock.programs", 640);
+        }
+
+        Target target(Database database, LockClient locks, int slot) {
+            return database.pair().isVertx() ? new VertxTarget(database, locks) : new R2dbcTarget(database, locks, slot);
+        }
+
         @ParameterizedTest
         @MethodSource("pairs")
         @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
@@ -98,8 +105,8 @@ class GeneratedProgramsTest {
             Set<Fault> explained = EnumSet.noneOf(Fault.class);
             List<String> failures = new ArrayList<>();
             try (Database database = Database.create(pair);
-                    Director director = new Director(database, Target::entryPoints)) {
-                SEEDS.of(pair).forEach(seed -> {
+                    Director director = new Director(database, this::target, Target::entryPoints)) {
+                seeds().of(pair).forEach(seed -> {
                     Program program = director.program(seed);
                     Report report = director.run(program);
                     all.add(report);
@@ -131,7 +138,7 @@ class GeneratedProgramsTest {
         @MethodSource("pairs")
         void findsALateWriteWithoutTheHandle(Pair pair) throws SQLException {
             try (Database database = Database.create(pair);
-                    Director director = new Director(database, target -> Map.of("control", target.withoutHandle()))) {
+                    Director director = new Director(database, this::target, target -> Map.of("control", target.withoutHandle()))) {
                 Stream<Set<Fault>> faults = Seeds.fixed(100_000)
                         .of(pair)
                         .mapToObj(director::program)

@@ -1,11 +1,18 @@
 package io.reactivelock.generated.programs;
 
+import io.reactivelock.LockClient;
+import io.reactivelock.generated.Database;
 import java.util.List;
 import java.util.Map;
 import reactor.core.publisher.Mono;
 
 /** An application on one client library, with a pool of one connection. A further library needs only this. */
 interface Target extends AutoCloseable {
+    interface Factory {
+        /** Creates an application. The slot is a row for the entry points that lock one. */
+        Target create(Database database, LockClient locks, int slot);
+    }
+
     Mono<Void> createSchema();
 
     Map<String, EntryPoint> entryPoints();

@@ -1,0 +1,100 @@
+package io.reactivelock.generated.programs;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.mutiny.FencedSessions;
+import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
+import io.reactivelock.fencing.mutiny.SharedPool;
+import io.reactivelock.generated.Database;
+import io.reactivelock.generated.Patience;
+import io.reactivelock.mutiny.MutinyLease;
+import io.reactivelock.mutiny.MutinyLockClient;
+import io.smallrye.mutiny.Uni;
+import io.vertx.core.Vertx;
+import io.vertx.core.impl.ContextInternal;
+import io.vertx.mutiny.sqlclient.Pool;
+import io.vertx.mutiny.sqlclient.SqlConnection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.hibernate.reactive.mutiny.Mutiny;
+import reactor.core.publisher.Mono;
+
+/** An application with the libraries of Quarkus 3. Each call has a context of its own, as a request has. */
+final class MutinyTarget implements Target {
+    private final ContextInternal context;
+    private final Pool pool;
+    private final MutinyLockClient locks;
+    private final MutinyFencingGuard guard;
+    private final Mutiny.SessionFactory factory;
+
+    MutinyTarget(Database database, LockClient locks) {
+        this.context = (ContextInternal) database.vertx().getOrCreateContext();
+        this.pool = Pool.newInstance(database.vertxPool("SELECT 1"));
+        this.locks = MutinyLockClient.create(locks);
+        this.guard = MutinyFencingGuard.create(pool, Patience.OPTIONS);
+        this.factory = SharedPool.sessionFactory(database.vertx(), pool.getDelegate());
+    }
+
+    @Override
+    public Mono<Void> createSchema() {
+        return Unis.toMono(guard.createSchema());
+    }
+
+    @Override
+    public Map<String, EntryPoint> entryPoints() {
+        FencedSessions sessions = FencedSessions.create(guard, factory);
+        return Map.of(
+                "write",
+                (name, work) -> leased(name, lease -> guard.write(lease, tx -> run(work, tx))),
+                "writeOnce",
+                (name, work) -> leased(name, lease -> guard.writeOnce(name, lease.token(), "once", tx -> run(work, tx))),
+                "FencedSessions.write",
+                (name, work) -> leased(name, lease -> sessions.write(lease, session ->
+                        Unis.of(work.apply(new HibernateStatements(factory, session, Vertx.currentContext()))))));
+    }
+
+    /** The transaction locks the fence, as a check would. */
+    @Override
+    public EntryPoint withoutHandle() {
+        return (name, work) -> leased(name, lease -> pool.withTransaction(tx -> tx.query(
+                        "SELECT 1 FROM fencing_guard WHERE resource = '" + name + "' FOR UPDATE")
+                .execute()
+                .chain(() -> run(work, tx))));
+    }
+
+    private static Uni<Void> run(Function<Statements, Mono<Void>> work, SqlConnection connection) {
+        return Unis.of(work.apply(new MutinyStatements(connection, Vertx.currentContext())));
+    }
+
+    private Mono<?> leased(String name, Function<MutinyLease, Uni<?>> call) {
+        LockRequest request = LockRequest.of(name).leaseTime(Patience.LEASE).waitTime(Patience.LEASE);
+        return Unis.toMono(Unis.on(context.duplicate(), guard.withLock(locks, request, call)));
+    }
+
+    @Override
+    public Mono<Void> drain() {
+        return Unis.toMono(pool.query("SELECT 1").execute().replaceWithVoid());
+    }
+
+    @Override
+    public List<Style> styles() {
+        return List.of(new MutinyStyle());
+    }
+
+    @Override
+    public List<Form> forms() {
+        return List.of(Form.values());
+    }
+
+    @Override
+    public boolean canCancel() {
+        return true;
+    }
+
+    @Override
+    public void close() {
+        factory.close();
+        pool.closeAndForget();
+    }
+}
