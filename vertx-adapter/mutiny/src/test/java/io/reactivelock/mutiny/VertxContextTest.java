@@ -27,7 +27,8 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 /** Calls from a Vert.x context. Each call first waits for the lock, so that its grant arrives on another thread. */
 class VertxContextTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final LockRequest REQUEST = LockRequest.of("lock").waitTime(PATIENCE).leaseTime(PATIENCE);
+    private static final LockRequest REQUEST =
+            LockRequest.of("lock").waitTime(PATIENCE).leaseTime(PATIENCE);
 
     private final Vertx vertx = Vertx.vertx();
     private final Context request = ((ContextInternal) vertx.getOrCreateContext()).duplicate();
@@ -91,7 +92,8 @@ class VertxContextTest {
         InMemoryLockBackend quiet = InMemoryLockBackend.create(time);
         MutinyLockClient client = MutinyLockClient.create(
                 LockClient.create(quiet, LockClientOptions.defaults().scheduler(time)));
-        UniAssertSubscriber<MutinyLease> first = client.acquire(REQUEST).subscribe().withSubscriber(UniAssertSubscriber.create());
+        UniAssertSubscriber<MutinyLease> first =
+                client.acquire(REQUEST).subscribe().withSubscriber(UniAssertSubscriber.create());
         time.advanceTime();
         UniAssertSubscriber<MutinyLease> call = on(request, () -> subscribe(client.acquire(REQUEST)));
         CompletableFuture<Void> resume = pauseTheEventLoop();
@@ -112,10 +114,12 @@ class VertxContextTest {
     @Test
     void passesItemsAndDemandOnTheContext() {
         Multi<Integer> items = Multi.createFrom().range(0, 9).onRequest().invoke(count -> note("request " + count));
-        AssertSubscriber<Integer> call = on(request, () -> locks.<Integer>withLockMany(REQUEST, lease -> items)
-                .invoke(item -> note("item " + item))
-                .subscribe()
-                .withSubscriber(AssertSubscriber.create(0)));
+        AssertSubscriber<Integer> call = on(
+                request,
+                () -> locks.<Integer>withLockMany(REQUEST, lease -> items)
+                        .invoke(item -> note("item " + item))
+                        .subscribe()
+                        .withSubscriber(AssertSubscriber.create(0)));
         await(holder.release());
 
         call.awaitNextItems(2, PATIENCE).cancel();
@@ -128,7 +132,10 @@ class VertxContextTest {
         await(holder.release());
         Context worker = ((VertxInternal) vertx).createWorkerContext();
 
-        String item = on(worker, () -> await(locks.withLock(REQUEST, lease -> Uni.createFrom().item("done").emitOn(task -> new Thread(task).start()))));
+        String item = on(
+                worker,
+                () -> await(locks.withLock(
+                        REQUEST, lease -> Uni.createFrom().item("done").emitOn(task -> new Thread(task).start()))));
 
         assertThat(item).isEqualTo("done");
     }
@@ -164,7 +171,8 @@ class VertxContextTest {
     }
 
     private static <T> T on(Context context, Supplier<T> task) {
-        return await(Uni.createFrom().item(task).runSubscriptionOn(step -> context.runOnContext(nothing -> step.run())));
+        return await(
+                Uni.createFrom().item(task).runSubscriptionOn(step -> context.runOnContext(nothing -> step.run())));
     }
 
     private static <T> T await(Uni<T> call) {

@@ -93,7 +93,9 @@ class GeneratedProgramsTest {
         }
 
         Target target(Database database, LockClient locks, int slot) {
-            return database.pair().isVertx() ? new VertxTarget(database, locks) : new R2dbcTarget(database, locks, slot);
+            return database.pair().isVertx()
+                    ? new VertxTarget(database, locks)
+                    : new R2dbcTarget(database, locks, slot);
         }
 
         @ParameterizedTest
@@ -138,7 +140,8 @@ class GeneratedProgramsTest {
         @MethodSource("pairs")
         void findsALateWriteWithoutTheHandle(Pair pair) throws SQLException {
             try (Database database = Database.create(pair);
-                    Director director = new Director(database, this::target, target -> Map.of("control", target.withoutHandle()))) {
+                    Director director =
+                            new Director(database, this::target, target -> Map.of("control", target.withoutHandle()))) {
                 Stream<Set<Fault>> faults = Seeds.fixed(100_000)
                         .of(pair)
                         .mapToObj(director::program)

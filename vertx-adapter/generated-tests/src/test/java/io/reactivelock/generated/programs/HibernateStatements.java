@@ -40,8 +40,9 @@ record HibernateStatements(Mutiny.SessionFactory factory, Mutiny.Session session
     }
 
     private Mono<Void> sent(Function<Mutiny.Session, Uni<?>> operation) {
-        return Unis.toMono(
-                Unis.on(context, Uni.createFrom().deferred(() -> operation.apply(session).replaceWithVoid())));
+        return Unis.toMono(Unis.on(
+                context,
+                Uni.createFrom().deferred(() -> operation.apply(session).replaceWithVoid())));
     }
 
     @Override

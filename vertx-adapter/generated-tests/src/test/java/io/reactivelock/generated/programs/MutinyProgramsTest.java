@@ -8,6 +8,7 @@ import io.reactivelock.generated.Server;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.PostgresExtension;
+import io.smallrye.mutiny.infrastructure.Infrastructure;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -15,6 +16,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Generated work through the guard for Mutiny. It needs a module of its own, because Quarkus 3 has Vert.x 4. */
 class MutinyProgramsTest {
+    static {
+        // programs abandon failures on purpose, and Mutiny would print each
+        Infrastructure.setDroppedExceptionHandler(failure -> {});
+    }
+
     @Nested
     class OnPostgres extends OnMutiny {
         @RegisterExtension

@@ -41,11 +41,17 @@ record MutinyStatements(SqlConnection connection, Context context) implements St
             }
             case STREAM ->
                 Uni.createFrom()
-                        .item(closing(prepared, prepared.createStream(1, values).toMulti().collect().last())
+                        .item(closing(
+                                        prepared,
+                                        prepared.createStream(1, values)
+                                                .toMulti()
+                                                .collect()
+                                                .last())
                                 .then(text(write.text())));
             case BATCH, BINDINGS ->
                 Uni.createFrom().item(closing(prepared, prepared.query().executeBatch(List.of(values, values))));
-            case TEXT, BOUND, PREPARED -> Uni.createFrom().item(closing(prepared, prepared.query().execute(values)));
+            case TEXT, BOUND, PREPARED ->
+                Uni.createFrom().item(closing(prepared, prepared.query().execute(values)));
         }));
     }
 

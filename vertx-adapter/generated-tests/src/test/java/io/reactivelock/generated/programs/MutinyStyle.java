@@ -20,8 +20,9 @@ final class MutinyStyle implements Style {
     }
 
     private static Uni<Void> build(Step step, Leaves leaves, Runnable interrupt) {
-        List<Uni<Void>> parts =
-                step.parts().stream().map(part -> build(part, leaves, interrupt)).toList();
+        List<Uni<Void>> parts = step.parts().stream()
+                .map(part -> build(part, leaves, interrupt))
+                .toList();
         return switch (step.shape()) {
             case EARLY_WRITE, SPLIT_WRITE ->
                 Unis.of(leaves.firstHalf(step)).chain(rest -> parts.get(0).chain(() -> Unis.of(rest)));
@@ -29,24 +30,46 @@ final class MutinyStyle implements Style {
             case PARALLEL -> Uni.combine().all().unis(parts).discardItems();
             // ifNoItem() does the same, but only with a real timer
             case TIMEOUT ->
-                beside(step, leaves, (part, signal) -> Uni.combine()
-                        .any()
-                        .of(part, when(signal).onItem().failWith(() -> new TimeoutException()).replaceWithVoid()));
+                beside(
+                        step,
+                        leaves,
+                        (part, signal) -> Uni.combine()
+                                .any()
+                                .of(
+                                        part,
+                                        when(signal)
+                                                .onItem()
+                                                .failWith(() -> new TimeoutException())
+                                                .replaceWithVoid()));
             case FAILING_SIBLING ->
-                beside(step, leaves, (part, signal) -> Uni.combine()
-                        .all()
-                        .unis(part.invoke(() -> signal.complete(false)), when(signal).invoke(MutinyStyle::failIf))
-                        .discardItems());
+                beside(
+                        step,
+                        leaves,
+                        (part, signal) -> Uni.combine()
+                                .all()
+                                .unis(
+                                        part.invoke(() -> signal.complete(false)),
+                                        when(signal).invoke(MutinyStyle::failIf))
+                                .discardItems());
             case FASTER_SIBLING ->
-                beside(step, leaves, (part, signal) -> Uni.combine().any().of(part, when(signal).replaceWithVoid()));
+                beside(
+                        step,
+                        leaves,
+                        (part, signal) ->
+                                Uni.combine().any().of(part, when(signal).replaceWithVoid()));
             case FALLBACK -> parts.get(0).onFailure().recoverWithUni(parts.get(1));
             case RETRY -> parts.get(0).onFailure().retry().atMost(1);
             case CACHE -> parts.get(0).memoize().indefinitely();
-            case FUTURE -> Uni.createFrom().completionStage(() -> parts.get(0).subscribeAsCompletionStage().copy());
+            case FUTURE ->
+                Uni.createFrom()
+                        .completionStage(
+                                () -> parts.get(0).subscribeAsCompletionStage().copy());
             case DETACHED ->
                 Uni.createFrom()
                         .voidItem()
-                        .invoke(() -> build(step.part(0), leaves, () -> {}).subscribe().with(done -> {}, failure -> {}));
+                        .invoke(() -> build(step.part(0), leaves, () -> {})
+                                .subscribe()
+                                .with(done -> {}, failure -> {}));
             default -> Unis.of(leaves.of(step, interrupt));
         };
     }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** An application with the libraries of Quarkus 3. Each call has a context of its own, as a request has. */
@@ -26,14 +27,13 @@ final class MutinyTarget implements Target {
     private final Pool pool;
     private final MutinyLockClient locks;
     private final MutinyFencingGuard guard;
-    private final Mutiny.SessionFactory factory;
+    private Mutiny.@Nullable SessionFactory started;
 
     MutinyTarget(Database database, LockClient locks) {
         this.context = (ContextInternal) database.vertx().getOrCreateContext();
         this.pool = Pool.newInstance(database.vertxPool("SELECT 1"));
         this.locks = MutinyLockClient.create(locks);
         this.guard = MutinyFencingGuard.create(pool, Patience.OPTIONS);
-        this.factory = SharedPool.sessionFactory(database.vertx(), pool.getDelegate());
     }
 
     @Override
@@ -41,26 +41,36 @@ final class MutinyTarget implements Target {
         return Unis.toMono(guard.createSchema());
     }
 
+    /** Starts Hibernate, which the control and its many instances do not need. */
     @Override
     public Map<String, EntryPoint> entryPoints() {
+        Mutiny.SessionFactory factory = SharedPool.sessionFactory(context.owner(), pool.getDelegate());
+        started = factory;
         FencedSessions sessions = FencedSessions.create(guard, factory);
         return Map.of(
                 "write",
                 (name, work) -> leased(name, lease -> guard.write(lease, tx -> run(work, tx))),
                 "writeOnce",
-                (name, work) -> leased(name, lease -> guard.writeOnce(name, lease.token(), "once", tx -> run(work, tx))),
+                (name, work) ->
+                        leased(name, lease -> guard.writeOnce(name, lease.token(), "once", tx -> run(work, tx))),
                 "FencedSessions.write",
-                (name, work) -> leased(name, lease -> sessions.write(lease, session ->
-                        Unis.of(work.apply(new HibernateStatements(factory, session, Vertx.currentContext()))))));
+                (name, work) -> leased(
+                        name,
+                        lease -> sessions.write(
+                                lease,
+                                session -> Unis.of(work.apply(
+                                        new HibernateStatements(factory, session, Vertx.currentContext()))))));
     }
 
     /** The transaction locks the fence, as a check would. */
     @Override
     public EntryPoint withoutHandle() {
-        return (name, work) -> leased(name, lease -> pool.withTransaction(tx -> tx.query(
-                        "SELECT 1 FROM fencing_guard WHERE resource = '" + name + "' FOR UPDATE")
-                .execute()
-                .chain(() -> run(work, tx))));
+        return (name, work) -> leased(
+                name,
+                lease -> pool.withTransaction(
+                        tx -> tx.query("SELECT 1 FROM fencing_guard WHERE resource = '" + name + "' FOR UPDATE")
+                                .execute()
+                                .chain(() -> run(work, tx))));
     }
 
     private static Uni<Void> run(Function<Statements, Mono<Void>> work, SqlConnection connection) {
@@ -94,7 +104,9 @@ final class MutinyTarget implements Target {
 
     @Override
     public void close() {
-        factory.close();
+        if (started != null) {
+            started.close();
+        }
         pool.closeAndForget();
     }
 }

@@ -105,7 +105,11 @@ public final class FencedSessions {
             @Nullable String operation,
             Function<? super Mutiny.Session, Uni<? extends T>> work) {
         Function<Mutiny.Session, Uni<? extends T>> body = MutinyFencingGuard.decorated(work);
-        Uni<T> write = guard.lend(resource, token, operation, handle -> SessionTransaction.current().run(handle, body));
+        Uni<T> write = guard.lend(
+                resource,
+                token,
+                operation,
+                handle -> SessionTransaction.current().run(handle, body));
         Uni<T> call = Caller.uni(caller -> caller.isInTransaction()
                 ? Mono.error(new IllegalStateException("the write to '" + resource + "' opens its own transaction, and"
                         + " would not guard the one around it; remove that transaction, or open it inside the write"))

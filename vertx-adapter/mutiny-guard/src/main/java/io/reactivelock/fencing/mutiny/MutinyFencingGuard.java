@@ -242,10 +242,12 @@ public final class MutinyFencingGuard {
     }
 
     private <T> Uni<T> grant(MutinyLockClient locks, GrantRetry retry, Function<MutinyLease, Uni<? extends T>> work) {
-        return locks.<T>withLock(retry.request(), lease -> advance(lease.name(), lease.token())
-                        .onFailure()
-                        .transform(retry::advanceFailed)
-                        .<T>chain(() -> work.apply(lease)))
+        return locks.<T>withLock(
+                        retry.request(),
+                        lease -> advance(lease.name(), lease.token())
+                                .onFailure()
+                                .transform(retry::advanceFailed)
+                                .<T>chain(() -> work.apply(lease)))
                 .onFailure()
                 .recoverWithUni(failure -> retry.<Uni<? extends T>>failed(
                         failure, next -> grant(locks, next, work), Uni.createFrom()::failure));

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.mutiny;
 
 import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.pgguard.internal.ClientHandle;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.impl.ContextInternal;
@@ -40,14 +41,15 @@ final class SessionTransaction implements Mutiny.Transaction {
     /** Subscribes to the guard's write on this transaction's context, and closes the session after it. */
     @SuppressWarnings("unchecked") // the item of this write's own work
     <T> Uni<T> around(Uni<T> write) {
-        return write.call(() -> close(true))
+        Uni<T> closing = write.call(() -> close(true))
                 .onFailure()
                 .call(() -> close(false))
                 .onFailure(MarkedForRollback.class)
                 .recoverWithItem(() -> (T) rolledBackItem)
                 .onCancellation()
-                .invoke(() -> later(() -> close(false).subscribe().with(closed -> {})))
-                .runSubscriptionOn(this::later);
+                .invoke(() -> later(() -> close(false).subscribe().with(closed -> {})));
+        // a cancel on this context ends the guard's work at once, and so ahead of the session
+        return Caller.uni(own -> own.<T>work(() -> closing)).runSubscriptionOn(this::later);
     }
 
     /** Runs the user's work, and sends its changes. */
@@ -72,7 +74,8 @@ final class SessionTransaction implements Mutiny.Transaction {
         }
         return Uni.createFrom()
                 .completionStage(opened::reactiveAutoflush)
-                .chain(() -> Uni.createFrom().completionStage(opened.getReactiveActionQueue().beforeTransactionCompletion()));
+                .chain(() -> Uni.createFrom()
+                        .completionStage(opened.getReactiveActionQueue().beforeTransactionCompletion()));
     }
 
     /** Logs a failure, because the guard has already decided the outcome. */

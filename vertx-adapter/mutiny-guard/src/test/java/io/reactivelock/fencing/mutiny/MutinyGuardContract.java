@@ -36,7 +36,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 abstract class MutinyGuardContract {
     private final Shop shop;
     private final String sku = UUID.randomUUID().toString();
-    private final LockRequest request = LockRequest.of("item:" + sku).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
+    private final LockRequest request =
+            LockRequest.of("item:" + sku).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
     private final InMemoryLockBackend server = InMemoryLockBackend.create();
     private final MutinyLockClient locks = MutinyLockClient.create(server);
 
@@ -74,9 +75,8 @@ abstract class MutinyGuardContract {
     @ParameterizedTest
     @EnumSource
     void rejectsAStaleHolder(Client client) {
-        Uni<Object> sale = locked(lease -> shop.guard
-                .advance(lease.name(), later(lease))
-                .chain(() -> write(client, lease, Supplier::get)));
+        Uni<Object> sale = locked(lease ->
+                shop.guard.advance(lease.name(), later(lease)).chain(() -> write(client, lease, Supplier::get)));
 
         assertThatThrownBy(() -> await(sale)).isInstanceOf(StaleTokenException.class);
         assertThat(sold()).isZero();
@@ -86,9 +86,12 @@ abstract class MutinyGuardContract {
     @EnumSource
     void aLostLeaseEndsTheTransactionAndItsRowLocks(Client client) { // E13
         CompletableFuture<Void> written = new CompletableFuture<>();
-        UniAssertSubscriber<Object> paused = locked(lease -> write(client, lease, sell -> sell.get()
-                        .invoke(() -> written.complete(null))
-                        .chain(() -> Uni.createFrom().nothing())))
+        UniAssertSubscriber<Object> paused = locked(lease -> write(
+                        client,
+                        lease,
+                        sell -> sell.get()
+                                .invoke(() -> written.complete(null))
+                                .chain(() -> Uni.createFrom().nothing())))
                 .subscribe()
                 .withSubscriber(UniAssertSubscriber.create());
         await(Uni.createFrom().completionStage(written));
@@ -123,7 +126,8 @@ abstract class MutinyGuardContract {
     void aFailureRollsBackAndPassesThrough(Client client) {
         RuntimeException failure = new RuntimeException("declined");
 
-        Uni<Object> sale = locked(lease -> write(client, lease, sell -> sell.get().onItem().failWith(() -> failure)));
+        Uni<Object> sale =
+                locked(lease -> write(client, lease, sell -> sell.get().onItem().failWith(() -> failure)));
 
         assertThatThrownBy(() -> await(sale)).isSameAs(failure);
         assertThat(sold()).isZero();
@@ -137,9 +141,16 @@ abstract class MutinyGuardContract {
         await(shop.request(() -> {
             Context context = Vertx.currentContext();
             context.putLocal("user", "ada");
-            return shop.guard.withLock(locks, request, lease -> write(client, lease, sell -> sell.get()
-                            .invoke(() -> seen.add(Vertx.currentContext().getLocal("user"))))
-                    .invoke(() -> seen.add(context.equals(Vertx.currentContext()))));
+            return shop.guard.withLock(
+                    locks,
+                    request,
+                    lease -> write(
+                                    client,
+                                    lease,
+                                    sell -> sell.get()
+                                            .invoke(() -> seen.add(
+                                                    Vertx.currentContext().getLocal("user"))))
+                            .invoke(() -> seen.add(context.equals(Vertx.currentContext()))));
         }));
 
         assertThat(seen).containsExactly("ada", true);
@@ -182,10 +193,13 @@ abstract class MutinyGuardContract {
 
     @Test
     void aQuerySeesTheUnflushedChangesOfItsSession() {
-        Object seen = await(locked(lease -> shop.sessions.write(lease, session -> change(session)
-                .chain(() -> session.createSelectionQuery("select sold from Item where sku = :sku", Integer.class)
-                        .setParameter("sku", sku)
-                        .getSingleResult()))));
+        Object seen = await(locked(lease -> shop.sessions.write(
+                lease,
+                session -> change(session)
+                        .chain(() -> session.createSelectionQuery(
+                                        "select sold from Item where sku = :sku", Integer.class)
+                                .setParameter("sku", sku)
+                                .getSingleResult()))));
 
         assertThat(seen).isEqualTo(1);
     }
@@ -193,7 +207,9 @@ abstract class MutinyGuardContract {
     @Test
     void ignoresAnEntityThatWasLoadedBeforeTheLock() {
         await(shop.request(() -> shop.factory.withSession(outer -> outer.find(Item.class, sku)
-                .call(() -> shop.pool.query("UPDATE item SET sold = 5 WHERE sku = '" + sku + "'").execute())
+                .call(() -> shop.pool
+                        .query("UPDATE item SET sold = 5 WHERE sku = '" + sku + "'")
+                        .execute())
                 .call(() -> shop.guard.withLock(locks, request, lease -> shop.sessions.write(lease, this::change)))
                 .invoke(() -> assertThat(shop.factory.getCurrentSession()).isSameAs(outer)))));
 
@@ -202,10 +218,12 @@ abstract class MutinyGuardContract {
 
     @Test
     void markForRollbackKeepsTheItem() {
-        Object item = await(locked(lease -> shop.sessions.write(lease, session -> change(session)
-                .call(session::flush)
-                .invoke(() -> session.currentTransaction().markForRollback())
-                .replaceWith("sold out"))));
+        Object item = await(locked(lease -> shop.sessions.write(
+                lease,
+                session -> change(session)
+                        .call(session::flush)
+                        .invoke(() -> session.currentTransaction().markForRollback())
+                        .replaceWith("sold out"))));
 
         assertThat(item).isEqualTo("sold out");
         assertThat(sold()).isZero();
@@ -241,7 +259,8 @@ abstract class MutinyGuardContract {
     @Test
     void rejectsALockInsideATransaction() {
         Uni<Object> lock = locks.withLock(request, lease -> Uni.createFrom().voidItem());
-        Uni<Object> tryLock = locks.tryWithLock(request, lease -> Uni.createFrom().voidItem());
+        Uni<Object> tryLock =
+                locks.tryWithLock(request, lease -> Uni.createFrom().voidItem());
         MutinyLease other = advanced(LockRequest.of("other:" + sku).leaseTime(PATIENCE));
 
         assertThat(List.<Supplier<Uni<?>>>of(
@@ -276,16 +295,22 @@ abstract class MutinyGuardContract {
         return switch (client) {
             case SQL -> shop.guard.write(lease, connection -> work.apply(() -> sell(connection)));
             case HIBERNATE ->
-                shop.sessions.write(lease, session -> work.apply(
-                        () -> shop.factory.withTransaction(current -> change(current).call(current::flush))));
+                shop.sessions.write(
+                        lease,
+                        session -> work.apply(() -> shop.factory.withTransaction(
+                                current -> change(current).call(current::flush))));
         };
     }
 
     private Uni<?> sell(SqlConnection connection) {
         String ofItem = " WHERE sku = '" + sku + "'";
-        return connection.query("SELECT sold FROM item" + ofItem).execute().chain(rows -> connection
-                .preparedQuery("UPDATE item SET sold = " + (rows.iterator().next().getInteger(0) + 1) + ofItem)
-                .execute());
+        return connection
+                .query("SELECT sold FROM item" + ofItem)
+                .execute()
+                .chain(rows -> connection
+                        .preparedQuery("UPDATE item SET sold = "
+                                + (rows.iterator().next().getInteger(0) + 1) + ofItem)
+                        .execute());
     }
 
     private Uni<Item> sellUnguarded() {

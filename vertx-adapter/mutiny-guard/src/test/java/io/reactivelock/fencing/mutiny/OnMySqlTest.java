@@ -21,7 +21,8 @@ class OnMySqlTest extends MutinyGuardContract {
 
     @BeforeAll
     static void start() {
-        application = new Shop(MySQLConnectOptions.fromUri(MYSQL.server().newDatabase().vertxUri()));
+        application = new Shop(
+                MySQLConnectOptions.fromUri(MYSQL.server().newDatabase().vertxUri()));
     }
 
     @AfterAll

@@ -30,7 +30,8 @@ final class Shop implements AutoCloseable {
         for (String statement : setUp) {
             await(pool.query(statement).execute());
         }
-        await(pool.query("CREATE TABLE item (sku varchar(64) PRIMARY KEY, sold int)").execute());
+        await(pool.query("CREATE TABLE item (sku varchar(64) PRIMARY KEY, sold int)")
+                .execute());
         guard = MutinyFencingGuard.create(
                 pool,
                 FencingGuardOptions.defaults()

@@ -46,11 +46,15 @@ public final class Caller {
 
     /** Calls the function, and subscribes to its result and cancels it, at this caller. */
     public <T> Mono<T> work(Supplier<Uni<? extends T>> work) {
-        return loop == null ? Bridge.mono(work.get()) : confine(Bridge.mono(Uni.createFrom().deferred(work)), v -> {});
+        return loop == null
+                ? Bridge.mono(work.get())
+                : confine(Bridge.mono(Uni.createFrom().deferred(work)), v -> {});
     }
 
     public <T> Flux<T> workMany(Supplier<Multi<? extends T>> work) {
-        return loop == null ? Bridge.flux(work.get()) : confine(Bridge.flux(Multi.createFrom().deferred(work)));
+        return loop == null
+                ? Bridge.flux(work.get())
+                : confine(Bridge.flux(Multi.createFrom().deferred(work)));
     }
 
     /** Stores this caller in the Context of a call that was built earlier, for {@link #ofCall}. */

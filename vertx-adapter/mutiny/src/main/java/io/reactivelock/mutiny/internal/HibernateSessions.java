@@ -13,7 +13,8 @@ final class HibernateSessions {
     private static final ClassValue<Optional<Method>> CONNECTION = new ClassValue<>() {
         @Override
         protected Optional<Method> computeValue(Class<?> type) {
-            return Stream.of(type.getInterfaces()).anyMatch(role -> role.getName().startsWith(PACKAGE))
+            return Stream.of(type.getInterfaces())
+                            .anyMatch(role -> role.getName().startsWith(PACKAGE))
                     ? Stream.of(type.getMethods())
                             .filter(method -> method.getName().equals("getReactiveConnection"))
                             .findAny()
