@@ -6,6 +6,7 @@ import io.reactivelock.pgguard.internal.ClientHandle;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.impl.ContextInternal;
 import io.vertx.sqlclient.SqlConnection;
+import java.util.Objects;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
 import org.hibernate.reactive.session.ReactiveSession;
@@ -30,12 +31,13 @@ final class SessionTransaction implements Mutiny.Transaction {
     SessionTransaction(PersistenceUnit unit, ContextInternal context) {
         this.unit = unit;
         this.context = context;
-        context.putLocal(SessionTransaction.class, this);
+        context.localContextData().put(SessionTransaction.class, this);
     }
 
     /** Returns the transaction of the work that the guard is calling. */
     static SessionTransaction current() {
-        return ContextInternal.current().getLocal(SessionTransaction.class);
+        return (SessionTransaction) Objects.requireNonNull(
+                ContextInternal.current().localContextData().get(SessionTransaction.class));
     }
 
     /** Subscribes to the guard's write on this transaction's context, and closes the session after it. */
