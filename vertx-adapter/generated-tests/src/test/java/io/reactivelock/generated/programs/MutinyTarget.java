@@ -62,15 +62,19 @@ final class MutinyTarget implements Target {
                                         new HibernateStatements(factory, session, Vertx.currentContext()))))));
     }
 
-    /** The transaction locks the fence, as a check would. */
+    /** Locks the fence, as a check would. {@code Pool.withTransaction} would ignore a cancel, and keep that lock. */
     @Override
     public EntryPoint withoutHandle() {
         return (name, work) -> leased(
                 name,
-                lease -> pool.withTransaction(
-                        tx -> tx.query("SELECT 1 FROM fencing_guard WHERE resource = '" + name + "' FOR UPDATE")
-                                .execute()
-                                .chain(() -> run(work, tx))));
+                lease -> pool.getConnection()
+                        .chain(tx -> tx.begin()
+                                .call(() -> tx.query("SELECT 1 FROM fencing_guard WHERE resource = '" + name
+                                                + "' FOR UPDATE")
+                                        .execute())
+                                .call(() -> run(work, tx))
+                                .chain(transaction -> transaction.commit())
+                                .eventually(tx::close)));
     }
 
     private static Uni<Void> run(Function<Statements, Mono<Void>> work, SqlConnection connection) {
