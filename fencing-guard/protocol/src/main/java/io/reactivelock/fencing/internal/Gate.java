@@ -17,15 +17,24 @@ public final class Gate {
 
     private final String what;
     private final SqlSession<?> session;
+    private final boolean needsTransaction;
     private final Sinks.Empty<Void> revocation = Sinks.unsafe().empty();
     private final Sinks.Empty<Void> quiet = Sinks.unsafe().empty();
     private int running;
     private volatile boolean isRevoked;
     private volatile @Nullable FencingGuardException misuse;
 
-    Gate(String what, SqlSession<?> session) {
+    /**
+     * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
+     */
+    Gate(String what, SqlSession<?> session, boolean needsTransaction) {
         this.what = what;
         this.session = session;
+        this.needsTransaction = needsTransaction;
+    }
+
+    SqlSession<?> session() {
+        return session;
     }
 
     /** A request that may still be on its way to the server. */
@@ -56,12 +65,21 @@ public final class Gate {
         synchronized (this) {
             isLate = isRevoked && (whole == null || whole.hasEnded);
             // after a COMMIT in the work's own SQL, the next statement would commit without a check
-            if (!isLate && (running > 0 || session.state() != SqlSession.State.AUTO_COMMIT)) {
+            if (!isLate && (running > 0 || !needsTransaction || session.state() != SqlSession.State.AUTO_COMMIT)) {
                 running++;
                 return new Request();
             }
         }
         throw isLate ? late() : misused("the work ended the transaction itself, so its later statements are refused");
+    }
+
+    /** Admits a request of the guard that relies on this transaction, unless the work has ended. */
+    synchronized @Nullable Request tryAdmit() {
+        if (isRevoked) {
+            return null;
+        }
+        running++;
+        return new Request();
     }
 
     /** Refuses a method that begins or ends a transaction. The call then fails, even if the work drops this error. */

@@ -6,6 +6,8 @@ import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.HolderSilence;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
@@ -21,9 +23,23 @@ import reactor.util.context.ContextView;
 record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) {
     static final KeepAlive NONE = new KeepAlive(null, () -> Duration.ZERO);
 
+    private static final FencingGuardOptions UNLIMITED =
+            FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofDays(1));
+
     /** If the tokens have several leases, the first to expire counts. */
     static KeepAlive of(
             Leases leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
+        Supplier<Duration> first = first(leases, context, tokens);
+        return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
+    }
+
+    /** Returns a limit that only a paused holder meets, for a transaction that may last as long as its leases. */
+    static KeepAlive whileValid(ContextView context, Collection<FencingToken> tokens) {
+        Supplier<Duration> first = Objects.requireNonNull(first(Leases.IN_CONTEXT, context, tokens));
+        return new KeepAlive(new HolderSilence(HolderSilence.of(first.get(), UNLIMITED).limit(), Long.MAX_VALUE), first);
+    }
+
+    private static @Nullable Supplier<Duration> first(Leases leases, ContextView context, Collection<FencingToken> tokens) {
         Supplier<Duration> first = null;
         for (FencingToken token : tokens) {
             Supplier<Duration> lease = leases.remaining(context, token);
@@ -31,7 +47,7 @@ record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) 
                 first = lease;
             }
         }
-        return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
+        return first;
     }
 
     /** Returns PostgreSQL's check with the idle timeout that the lease allows. */
@@ -44,11 +60,16 @@ record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) 
         return silence == null ? options.idleInTransactionTimeout() : silence.limit();
     }
 
-    /**
-     * Sends PostgreSQL's keep-alives while the lease is valid and the transaction is open. They have no reply timeout,
-     * because they queue behind the work's statements, and the cache lets a sent one outlive the stop.
-     */
+    /** Sends keep-alives while PostgreSQL reports a checked transaction. */
     Disposable start(SqlSession<?> session) {
+        return start(session, HolderSilence.SIGN, Reply::isTrue);
+    }
+
+    /**
+     * Sends keep-alives while the lease is valid and the transaction is open. They have no reply timeout, because they
+     * queue behind the work's statements, and the cache lets a sent one outlive the stop.
+     */
+    Disposable start(SqlSession<?> session, String sign, Predicate<Reply> isOpen) {
         if (silence == null || silence.signs() == 0) {
             return () -> {};
         }
@@ -56,8 +77,8 @@ record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) 
                 .take(silence.signs())
                 .onBackpressureDrop()
                 .takeWhile(tick -> !remaining.get().isZero() && session.state() != SqlSession.State.AUTO_COMMIT)
-                .concatMap(tick -> session.send(Sql.of(HolderSilence.SIGN)).cache())
-                .takeWhile(Reply::isTrue)
+                .concatMap(tick -> session.send(Sql.of(sign)).cache())
+                .takeWhile(isOpen)
                 // the connection is closed or its transaction has failed, and its user gets that error
                 .onErrorComplete()
                 .subscribe();

@@ -17,14 +17,10 @@ final class MySqlDialect implements Dialect {
     private static final List<String> PROBE =
             List.of("SAVEPOINT fencing_guard_probe", "RELEASE SAVEPOINT fencing_guard_probe");
 
-    private static final int NO_SUCH_SAVEPOINT = 1305;
-
-    private final SqlPool<?> pool;
     private final MySqlErrors errors;
     private final List<String> begin;
 
     MySqlDialect(SqlPool<?> pool, FencingGuardOptions options) {
-        this.pool = pool;
         this.errors = new MySqlErrors(pool::number);
         this.begin = Stream.concat(MySqlTransaction.begin(options).stream(), Stream.of(MySqlTransaction.ADDRESS))
                 .toList();
@@ -93,7 +89,7 @@ final class MySqlDialect implements Dialect {
     public <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements) {
         return link.sendAll(PROBE)
                 .flatMap(isOpen -> Mono.error(link.foreignTransaction()))
-                .onErrorComplete(e -> pool.number(e) == NO_SUCH_SAVEPOINT)
+                .onErrorComplete(errors::isMissingSavepoint)
                 .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
                 .then(statements);
     }

@@ -173,6 +173,15 @@ final class MySqlFences implements Fences {
     }
 
     @Override
+    public CommitCheck commitCheck(Link<?> callers, String what) {
+        return new MySqlCommitCheck(callers, this, errors, what);
+    }
+
+    Mono<Boolean> isInCluster(Link<?> link, String what) {
+        return updates.isInCluster(link, what);
+    }
+
+    @Override
     public void requireWrite(String sql) {
         updates.parse(sql);
     }

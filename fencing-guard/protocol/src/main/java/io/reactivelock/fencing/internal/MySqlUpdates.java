@@ -99,18 +99,18 @@ final class MySqlUpdates {
 
     /** Sends the single statement, or writes no row on a cluster. */
     private Mono<Long> unlessInCluster(Link<?> link, String what, Sql statement) {
+        return isInCluster(link, what).flatMap(cluster -> cluster ? Mono.just(0L) : count(link, statement));
+    }
+
+    Mono<Boolean> isInCluster(Link<?> link, String what) {
         Object session = link.session().identity();
-        Boolean cluster = inCluster.get(session);
-        if (cluster != null) {
-            return cluster ? Mono.just(0L) : count(link, statement);
-        }
-        return link.send(MySqlFence.CLUSTER_SETTINGS)
-                .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
-                .flatMap(settings -> {
-                    boolean found = settings.rows().stream()
-                            .anyMatch(row -> MySqlFence.meansCluster(Objects.toString(row.get(1), "")));
-                    inCluster.put(session, found);
-                    return found ? Mono.just(0L) : count(link, statement);
-                });
+        Boolean known = inCluster.get(session);
+        return known != null
+                ? Mono.just(known)
+                : link.send(MySqlFence.CLUSTER_SETTINGS)
+                        .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
+                        .map(settings -> settings.rows().stream()
+                                .anyMatch(row -> MySqlFence.meansCluster(Objects.toString(row.get(1), ""))))
+                        .doOnNext(found -> inCluster.put(session, found));
     }
 }

@@ -159,6 +159,11 @@ final class PostgresFences implements Fences {
     }
 
     @Override
+    public CommitCheck commitCheck(Link<?> callers, String what) {
+        return new PostgresCommitCheck(callers, errors, transactions.options(), what);
+    }
+
+    @Override
     public void requireWrite(String sql) {
         fence.requireWrite(sql);
     }

@@ -12,6 +12,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * The guard on any driver and database. It rejects a call that would wait for itself, and reports to the observer.
@@ -46,7 +47,7 @@ public final class SqlGuard<C> {
     }
 
     public Mono<Void> enforce(String table, String resource) {
-        return observed(fences.enforce(table, resource));
+        return observed(fences.enforce(table, resource)).doOnSuccess(done -> transactions.fenced().checkEarly());
     }
 
     public Mono<Void> lift(String table) {
@@ -59,13 +60,13 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
-        return advanced(outside(resource, call.what(), call.result()), resource, token);
+        Mono<Void> advance = advanced(outside(resource, call.what(), call.result()), resource, token);
+        return transactions.fenced().isUsed() ? advance.doOnSuccess(done -> fenced(resource, token)) : advance;
     }
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
-        Fences.Call<Void> call = fences.advance(tokens, this::progress);
-        return observed(
-                NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
+        Fences.Call<Void> call = fences.advance(tokens, () -> progress().andThen(this::fenced));
+        return observed(NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
     }
 
     public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
@@ -98,7 +99,10 @@ public final class SqlGuard<C> {
         Objects.requireNonNull(work, "work");
         Transaction.Form form = fences.write(resource, token, operation);
         Function<C, Publisher<T>> marked = new NestedWriteCheck(database, resource).mark(work);
-        return outside(resource, form.what(), transactions.run(form, transaction -> transaction.lend(marked)));
+        return outside(resource, form.what(), transactions.run(form, transaction -> {
+            transaction.holds(token);
+            return transaction.lend(marked);
+        }));
     }
 
     /** Validates a statement, for callers that learn the resource and token later. */
@@ -113,6 +117,24 @@ public final class SqlGuard<C> {
 
     public Update update(RowFence rows, String key, FencingToken token, String sql) {
         return fences.update(rows, key, token, sql).then(this::observed);
+    }
+
+    /** Records that the fence has a lease's token, so that the application's own writes under that lease are checked. */
+    public void fenced(String resource, FencingToken token) {
+        transactions.fenced().advanced(this, resource, token);
+    }
+
+    Transactions<C> transactions() {
+        return transactions;
+    }
+
+    Fences fences() {
+        return fences;
+    }
+
+    /** Tells whether a Context belongs to the work of a write to this resource. */
+    boolean isWriting(ContextView context, String resource) {
+        return context.hasKey(new NestedWriteCheck(database, resource));
     }
 
     private Link<C> callers(C connection) {
@@ -136,7 +158,7 @@ public final class SqlGuard<C> {
         return (resource, token) -> observation.advanced(resource, token, since);
     }
 
-    private <T> Mono<T> observed(Mono<T> call) {
+    <T> Mono<T> observed(Mono<T> call) {
         return observation.isObserved() ? call.doOnError(observation::ended) : call;
     }
 }

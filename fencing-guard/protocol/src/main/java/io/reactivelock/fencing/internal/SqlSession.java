@@ -27,6 +27,8 @@ public interface SqlSession<C> {
     /** Sends statements without parameters until one fails, and emits the last reply. */
     Mono<Reply> sendAll(List<String> statements);
 
+    C connection();
+
     /** Returns the state after the last reply, without a round trip. */
     State state();
 

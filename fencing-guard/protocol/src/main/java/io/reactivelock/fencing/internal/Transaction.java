@@ -1,11 +1,13 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -22,9 +24,11 @@ public final class Transaction<C> {
     private final Form form;
     private final Link<C> link;
     private final Dialect dialect;
+    private final FencedLeases<C> fenced;
     private final Context context;
     private final Interrupts interrupts;
     private KeepAlive keepAlive = KeepAlive.NONE;
+    private @Nullable FencingToken checked;
     private boolean wasLent;
     private boolean hasFailedWork;
     private boolean explainsLoss;
@@ -37,10 +41,11 @@ public final class Transaction<C> {
      */
     record Form(String what, Function<Transaction<?>, Mono<Boolean>> open, Function<Transaction<?>, Mono<?>> commit) {}
 
-    Transaction(Form form, Link<C> link, Dialect dialect, Context context) {
+    Transaction(Form form, Link<C> link, Transactions<C> transactions, Context context) {
         this.form = form;
         this.link = link;
-        this.dialect = dialect;
+        this.dialect = transactions.dialect();
+        this.fenced = transactions.fenced();
         this.context = context;
         this.interrupts = new Interrupts(link);
     }
@@ -79,6 +84,11 @@ public final class Transaction<C> {
         keepAlive = value;
     }
 
+    /** Records the token whose fence this transaction has locked. */
+    void holds(FencingToken token) {
+        checked = token;
+    }
+
     /** Reports work that fails on a lost connection as a transient error of the guard. */
     void explainLoss() {
         explainsLoss = true;
@@ -102,7 +112,10 @@ public final class Transaction<C> {
     /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
     <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
         wasLent = true;
-        Gate gate = new Gate(form.what(), link.session());
+        Gate gate = new Gate(form.what(), link.session(), true);
+        if (checked != null) {
+            fenced.hold(checked, gate);
+        }
         Disposable signs = keepAlive.start(link.session());
         Mono<T> value = firstValue(link.session().handle(gate), work);
         return link.unlessCancelled(value.contextWrite(ofProtocol -> context))
@@ -145,7 +158,13 @@ public final class Transaction<C> {
                 link.markUnusable();
                 return Mono.error(FenceErrors.closedBeforeCommit(form.what()));
             }
-            return form.commit().apply(this);
+            String resource = checked == null ? null : checked.lock();
+            Mono<?> commit = form.commit().apply(this);
+            return wasLent && fenced.isUsed()
+                    ? fenced.checkBeforeCommit(link.session().connection(), context, resource)
+                            .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))
+                            .then(commit)
+                    : commit;
         });
     }
 

@@ -44,12 +44,21 @@ public final class Transactions<C> {
 
     private final SqlPool<C> pool;
     private final FencingGuardOptions options;
+    private final FencedLeases<C> fenced;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
     private final Lender<Link<C>> lender;
 
     public Transactions(SqlPool<C> pool, FencingGuardOptions options) {
+        this(pool, options, new FencedLeases<>());
+    }
+
+    /**
+     * @param fenced the leases that each commit of a user's work must check
+     */
+    public Transactions(SqlPool<C> pool, FencingGuardOptions options, FencedLeases<C> fenced) {
         this.pool = pool;
+        this.fenced = fenced;
         this.options = Objects.requireNonNull(options, "options");
         this.dialect = pool.isMySql() ? new MySqlDialect(pool, options) : new PostgresDialect(pool, options);
         this.timeouts = new ReplyTimeouts(options.replyTimeout());
@@ -58,6 +67,14 @@ public final class Transactions<C> {
 
     public FencingGuardOptions options() {
         return options;
+    }
+
+    FencedLeases<C> fenced() {
+        return fenced;
+    }
+
+    ReplyTimeouts timeouts() {
+        return timeouts;
     }
 
     Dialect dialect() {
@@ -92,7 +109,7 @@ public final class Transactions<C> {
     /** Begins a transaction, runs the body unless the form skips it, and commits. A cancel stops only lent work. */
     <T> Mono<T> run(Transaction.Form form, Function<Transaction<C>, Mono<T>> body) {
         return Mono.deferContextual(context ->
-                borrow(form.what(), link -> new Transaction<>(form, link, dialect, Context.of(context)).run(body)));
+                borrow(form.what(), link -> new Transaction<>(form, link, this, Context.of(context)).run(body)));
     }
 
     /** Runs a tool's own statements in a caller's transaction. */

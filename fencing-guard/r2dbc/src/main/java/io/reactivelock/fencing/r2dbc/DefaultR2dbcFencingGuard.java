@@ -4,18 +4,25 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.fencing.r2dbc.internal.RecordedBinds;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The {@link SqlGuard} on R2DBC, with the leases of the Reactor Context. */
@@ -39,6 +46,27 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     @Override
     public Object fence() {
         return factory;
+    }
+
+    @Override
+    public <T> Mono<T> withLock(
+            LockClient locks, LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
+        return R2dbcFencingGuard.super.withLock(locks, request, fenced(work));
+    }
+
+    @Override
+    public <T> Flux<T> withLockMany(
+            LockClient locks, LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
+        return R2dbcFencingGuard.super.withLockMany(locks, request, fenced(work));
+    }
+
+    /** Records the lease, because a backend in the same database can have advanced it with the grant. */
+    private <P> Function<Lease, P> fenced(Function<? super Lease, ? extends P> work) {
+        Objects.requireNonNull(work, "work");
+        return lease -> {
+            guard.fenced(lease.name(), lease.token());
+            return work.apply(lease);
+        };
     }
 
     @Override
@@ -93,12 +121,12 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
 
     @Override
     public Mono<Void> check(Connection connection, String resource, FencingToken token) {
-        return guard.check(connection, resource, token);
+        return CheckedConnections.check(connection, Collections.singleton(token), on -> guard.check(on, resource, token));
     }
 
     @Override
     public Mono<Void> check(Connection connection, Map<String, FencingToken> tokens) {
-        return guard.check(connection, tokens);
+        return CheckedConnections.check(connection, new ArrayList<>(tokens.values()), on -> guard.check(on, tokens));
     }
 
     @Override

@@ -8,11 +8,13 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.sql.internal.Lender;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /**
  * The fencing guard over R2DBC. This page describes it on PostgreSQL 13 and newer. A pool for MySQL or MariaDB gets the
@@ -56,6 +58,18 @@ public interface R2dbcFencingGuard extends FencingGuard {
      */
     static R2dbcFencingGuard create(ConnectionFactory pool, FencingGuardOptions options) {
         return new DefaultR2dbcFencingGuard(pool, options);
+    }
+
+    /**
+     * Exempts a write from the check that the Spring starter adds under a fenced lock, as for the record of a failure.
+     * Use it as {@code write.contextWrite(R2dbcFencingGuard::unchecked)}, around a statement outside a transaction or
+     * around a whole transaction. The guard's own calls still check the tokens that they are given.
+     *
+     * @param context the subscriber's context
+     * @return a context whose connections check no lease
+     */
+    static Context unchecked(Context context) {
+        return Lender.exempt(context);
     }
 
     /**

@@ -8,6 +8,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /**
  * Borrows a connection, runs work on it, returns the connection, and then signals the result. Thread-safe. (G7)
@@ -26,8 +27,17 @@ public class Lender<B extends Borrowed> {
      * @param connecting limits the wait for a connection, which then fails with a {@link NoConnectionException}
      */
     public Lender(Mono<B> request, ReplyTimeouts connecting) {
-        this.request = request;
+        this.request = request.contextWrite(Lender::exempt);
         this.connecting = connecting;
+    }
+
+    /** Marks a borrower whose writes no pool may check against the leases of its Context, such as the library itself. */
+    public static Context exempt(Context context) {
+        return context.put(Lender.class, true);
+    }
+
+    public static boolean isExempt(ContextView context) {
+        return context.hasKey(Lender.class);
     }
 
     /** Lends a connection for any length of time. The work must limit its own statements. */

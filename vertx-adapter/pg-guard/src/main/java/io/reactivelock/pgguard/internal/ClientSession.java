@@ -21,7 +21,7 @@ import reactor.util.context.Context;
 
 /** One connection of the Vert.x SQL client, which does not show the state of a transaction. */
 class ClientSession implements SqlSession<SqlConnection> {
-    final SqlConnection connection;
+    private final SqlConnection connection;
     private final ClientPool pool;
     private final Promise<Void> ended = Promise.promise();
     private volatile @Nullable Throwable closeReason;
@@ -87,6 +87,11 @@ class ClientSession implements SqlSession<SqlConnection> {
     private Throwable explained(Throwable error) {
         Throwable reason = closeReason;
         return reason != null && ClientPool.isLoss(error) && reason instanceof DatabaseException ? reason : error;
+    }
+
+    @Override
+    public SqlConnection connection() {
+        return connection;
     }
 
     @Override

@@ -51,7 +51,7 @@ final class PgSession extends ClientSession {
     @Override
     public Mono<Void> interrupt() {
         wasInterrupted = true;
-        return connection instanceof PgConnection pg ? Futures.toMono(pg.cancelRequest()) : Mono.empty();
+        return connection() instanceof PgConnection pg ? Futures.toMono(pg.cancelRequest()) : Mono.empty();
     }
 
     /** The client does not wait until the server has read a cancel request, which could hit the next borrower. */

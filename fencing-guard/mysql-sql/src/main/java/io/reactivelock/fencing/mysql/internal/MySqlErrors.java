@@ -159,6 +159,11 @@ public final class MySqlErrors {
         return numbers.applyAsInt(error) == 1568;
     }
 
+    /** Tells whether a savepoint has ended with its transaction. */
+    public boolean isMissingSavepoint(Throwable error) {
+        return numbers.applyAsInt(error) == 1305;
+    }
+
     /** Tells whether an insert met an existing row. The transaction stays open. */
     public boolean isDuplicateKey(Throwable error) {
         return numbers.applyAsInt(error) == 1062;

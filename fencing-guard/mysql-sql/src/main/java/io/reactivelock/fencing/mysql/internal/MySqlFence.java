@@ -127,6 +127,20 @@ public final class MySqlFence {
                 List.of(name, upTo, lockSeconds));
     }
 
+    /**
+     * Returns the call that locks a fence, and replies with a row for {@code OperatorCalls} if the fence exists.
+     *
+     * @param skipsLocked whether a fence that another session has locked counts as missing
+     */
+    public static FenceCall lockedToken(String resource, boolean skipsLocked) {
+        return new FenceCall(
+                "check of resource '" + excerpt(resource) + "'",
+                "SELECT CONCAT(token, '@', LOWER(HEX(holder))) FROM fencing_guard WHERE resource = UNHEX(?) "
+                        + (skipsLocked ? "FOR UPDATE SKIP LOCKED" : "LOCK IN SHARE MODE"),
+                0,
+                List.of(MySqlArguments.hex(resource)));
+    }
+
     /** Returns the call that reads a fence. It replies with {@link #READ_ONLY} or a text for {@code OperatorCalls}. */
     public static FenceCall highestToken(String resource) {
         String name = MySqlArguments.name("resource", resource);

@@ -28,6 +28,11 @@ public final class MySqlTriggers {
 
     private static final int MAX_EXPRESSION = 10_000;
     private static final String PREFIX = "fencing_guard_enforce_";
+
+    /** Replies with the number of the guard's triggers that the user may see in the session's database. */
+    public static final String COUNT = "SELECT COUNT(*) FROM information_schema.TRIGGERS"
+            + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'";
+
     private static final Map<String, List<String>> ROWS_OF_EVENT =
             Map.of("INSERT", List.of("NEW"), "UPDATE", List.of("OLD", "NEW"), "DELETE", List.of("OLD"));
 

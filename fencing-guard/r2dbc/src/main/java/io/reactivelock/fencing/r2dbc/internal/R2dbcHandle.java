@@ -7,7 +7,9 @@ import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.Handle;
+import io.reactivelock.fencing.internal.LeasedTransaction;
 import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.sql.internal.PooledConnections;
 import java.lang.reflect.Method;
 import java.util.Set;
@@ -25,12 +27,12 @@ final class R2dbcHandle extends Handle {
     private static final Set<String> ENDINGS =
             Set.of("beginTransaction", "commitTransaction", "rollbackTransaction", "setAutoCommit");
 
-    private static final ClassValue<Class<?>[]> INTERFACES =
-            interfaces(type -> type.getName().equals("io.r2dbc.postgresql.api.CopyInBuilder")
+    static final ClassValue<Class<?>[]> INTERFACES = interfaces(type ->
+            type.getName().equals("io.r2dbc.postgresql.api.CopyInBuilder")
                     || Stream.of(Connection.class, Statement.class, Batch.class, Result.class, Wrapped.class)
                             .anyMatch(role -> role.isAssignableFrom(type)));
 
-    private final R2dbcSession session;
+    private final SqlSession<?> session;
 
     /** The execution that has emitted this result. */
     private final Gate.@Nullable Request execution;
@@ -38,7 +40,7 @@ final class R2dbcHandle extends Handle {
     /** Whether this statement has several sets of parameters. */
     private volatile boolean isSeries;
 
-    private R2dbcHandle(Object target, Gate gate, R2dbcSession session, Gate.@Nullable Request execution) {
+    private R2dbcHandle(Object target, Gate gate, SqlSession<?> session, Gate.@Nullable Request execution) {
         super(target, gate);
         this.session = session;
         this.execution = execution;
@@ -59,10 +61,7 @@ final class R2dbcHandle extends Handle {
             if (ENDINGS.contains(name)) {
                 return Mono.error(() -> gate.refuse(name));
             }
-            // a pool's wrapper throws after its return, but a late statement must reach the gate and its warning
-            if (gate.isRevoked() && method.getDeclaringClass() == Connection.class) {
-                receiver = PooledConnections.bare(lent);
-            }
+            receiver = receiver(lent, method, gate);
         } else if (name.equals("add")) {
             isSeries = true;
         }
@@ -71,17 +70,35 @@ final class R2dbcHandle extends Handle {
             return value;
         }
         if (value instanceof Publisher<?> request) {
-            Flux<Object> gated = new GatedRequest(request, this);
-            return request instanceof Mono ? Mono.fromDirect(gated) : gated;
+            return like(request, new GatedRequest(request, this));
         }
         Object lent = lent(value, execution);
-        // unwrap(type) can ask for a class, which no proxy extends
-        return name.equals("unwrap")
-                        && arguments != null
-                        && arguments[0] instanceof Class<?> type
-                        && !type.isInstance(lent)
-                ? value
-                : lent;
+        return fits(lent, method, arguments) ? lent : value;
+    }
+
+    /** Returns a request of a driver's object that passes the gate of an application's transaction. */
+    static Flux<Object> gated(Object owner, Publisher<?> request, LeasedTransaction<?> transaction, boolean isSeries) {
+        R2dbcHandle handle = new R2dbcHandle(owner, transaction.gate(), transaction.session(), null);
+        handle.isSeries = isSeries;
+        return new GatedRequest(request, handle);
+    }
+
+    /** A pool's wrapper throws after its return, but a late statement must reach the gate and its warning. */
+    static Connection receiver(Connection lent, Method method, Gate gate) {
+        return gate.isRevoked() && method.getDeclaringClass() == Connection.class ? PooledConnections.bare(lent) : lent;
+    }
+
+    /** Keeps the type of a publisher, because the interfaces of a driver declare Mono or Flux. */
+    static Publisher<Object> like(Publisher<?> original, Flux<Object> replacement) {
+        return original instanceof Mono ? Mono.fromDirect(replacement) : replacement;
+    }
+
+    /** Tells whether a proxy can be the result of a call. {@code unwrap} can ask for a class. */
+    static boolean fits(@Nullable Object proxy, Method method, @Nullable Object[] arguments) {
+        return !method.getName().equals("unwrap")
+                || arguments == null
+                || !(arguments[0] instanceof Class<?> type)
+                || type.isInstance(proxy);
     }
 
     Gate.Request admit() {

@@ -37,7 +37,7 @@ public final class R2dbcPool implements SqlPool<Connection> {
     }
 
     public static Transactions<Connection> transactions(ConnectionFactory factory, FencingGuardOptions options) {
-        return new Transactions<>(new R2dbcPool(factory, options), options);
+        return new Transactions<>(new R2dbcPool(factory, options), options, CheckedConnections.leasesOf(factory));
     }
 
     /** Tells whether the factory's metadata, which pools and proxies pass on, names MySQL or MariaDB. */

@@ -9,17 +9,19 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 import org.springframework.data.r2dbc.repository.support.R2dbcRepositoryFactoryBean;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 
 /**
- * Auto-configuration of {@code @Fenced} repositories, of fenced transactions
- * ({@code reactive-lock.fencing.transactions}), and of exception translation for writes that the database rejects.
+ * Auto-configuration of the check of all writes under a fenced lock, of {@code @Fenced} repositories, of the check at the
+ * start of a transaction ({@code reactive-lock.fencing.transactions}), and of the exceptions for rejected writes.
  */
 @AutoConfiguration(
         afterName = "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
@@ -37,6 +39,16 @@ public final class FencedAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static RefusalTranslator refusalTranslator() {
         return new RefusalTranslator();
+    }
+
+    /** Binds the properties manually, because a post-processor is created before property beans can be bound. */
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static FencedConnectionFactories fencedConnectionFactories(
+            ConfigurableListableBeanFactory beans, Environment environment) {
+        Binder binder = Binder.get(environment);
+        boolean checksEarly = binder.bind("reactive-lock.fencing.transactions", Boolean.class).orElse(false);
+        return new FencedConnectionFactories(beans, checksEarly);
     }
 
     /**

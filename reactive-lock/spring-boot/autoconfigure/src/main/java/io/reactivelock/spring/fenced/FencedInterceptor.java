@@ -1,7 +1,6 @@
 package io.reactivelock.spring.fenced;
 
 import io.r2dbc.spi.Connection;
-import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import java.lang.reflect.Method;
@@ -28,7 +27,6 @@ import reactor.util.context.ContextView;
 final class FencedInterceptor implements MethodInterceptor {
     private final Map<Method, FencedMethod> methods;
     private final DatabaseClient client;
-    private final boolean isMySql;
     private final R2dbcFencingGuard guard;
     private final TransactionalOperator transaction;
 
@@ -39,7 +37,6 @@ final class FencedInterceptor implements MethodInterceptor {
             ReactiveTransactionManager transactions) {
         this.methods = methods;
         this.client = client;
-        this.isMySql = MySqlTransaction.isNeededFor(client.getConnectionFactory());
         this.guard = guard;
         this.transaction = TransactionalOperator.create(new UncancelledBegin(transactions));
     }
@@ -95,9 +92,7 @@ final class FencedInterceptor implements MethodInterceptor {
     }
 
     private Mono<Void> check(Map<String, FencingToken> tokens) {
-        Mono<Void> check = client.inConnection(connection -> check(connection, tokens));
-        ConnectionFactory connections = client.getConnectionFactory();
-        return (isMySql ? MySqlTransaction.join(connections) : RollbackBarrier.join(connections)).then(check);
+        return client.inConnection(connection -> check(connection, tokens));
     }
 
     private Mono<Void> check(Connection connection, Map<String, FencingToken> tokens) {

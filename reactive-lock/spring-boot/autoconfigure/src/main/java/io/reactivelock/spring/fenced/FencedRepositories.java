@@ -2,6 +2,7 @@ package io.reactivelock.spring.fenced;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.spring.Fenced;
 import java.lang.reflect.Method;
 import java.util.Comparator;
@@ -62,7 +63,7 @@ final class FencedRepositories implements BeanPostProcessor {
      * always reaches the right database.
      */
     private R2dbcFencingGuard guard(RepositoryInformation information, DatabaseClient client) {
-        boolean isMySql = MySqlTransaction.isNeededFor(client.getConnectionFactory());
+        boolean isMySql = R2dbcPool.isMySql(client.getConnectionFactory());
         return beans.getBeanProvider(R2dbcFencingGuard.class).stream()
                 .min(Comparator.comparing(guard -> isForMySql(guard) != isMySql))
                 .orElseThrow(() -> new IllegalStateException(
@@ -71,7 +72,7 @@ final class FencedRepositories implements BeanPostProcessor {
     }
 
     private static boolean isForMySql(R2dbcFencingGuard guard) {
-        return guard.fence() instanceof ConnectionFactory pool && MySqlTransaction.isNeededFor(pool);
+        return guard.fence() instanceof ConnectionFactory pool && R2dbcPool.isMySql(pool);
     }
 
     /** Returns the repository's own client, because an application may have several databases. */

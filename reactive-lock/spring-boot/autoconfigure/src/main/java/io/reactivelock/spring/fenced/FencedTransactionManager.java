@@ -5,8 +5,6 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,13 +21,10 @@ import reactor.core.publisher.Mono;
 /**
  * Transaction manager that checks the innermost lease, if there is one, at the start of each read-write transaction.
  * {@code REQUIRES_NEW} is exempt, because the inner transaction would wait for the fence that the outer one holds.
- * On MySQL and MariaDB, it also makes sure that a commit ends the checked transaction; see {@link MySqlTransaction}.
  */
 @SuppressWarnings("serial") // like its superclass: a transaction manager is never serialised
 final class FencedTransactionManager extends R2dbcTransactionManager {
     private final R2dbcFencingGuard guard;
-    private final boolean isMySql;
-    private final Map<Object, MySqlTransaction> marked = new ConcurrentHashMap<>();
     private final Set<Object> undelivered = ConcurrentHashMap.newKeySet();
     private final TransactionExecutionListener deliveries = new TransactionExecutionListener() {
         @Override
@@ -41,14 +36,13 @@ final class FencedTransactionManager extends R2dbcTransactionManager {
     FencedTransactionManager(ConnectionFactory connectionFactory, R2dbcFencingGuard guard) {
         super(connectionFactory);
         this.guard = guard;
-        this.isMySql = MySqlTransaction.isNeededFor(connectionFactory);
         addListener(deliveries);
     }
 
     @Override
     protected Mono<Void> prepareTransactionalConnection(Connection con, TransactionDefinition definition) {
         return super.prepareTransactionalConnection(con, definition)
-                .then(!isMySql && isFenced(definition) ? checkUnderLease(con) : Mono.empty());
+                .then(isFenced(definition) ? checkUnderLease(con) : Mono.empty());
     }
 
     /**
@@ -67,12 +61,10 @@ final class FencedTransactionManager extends R2dbcTransactionManager {
         // Spring does not report savepoints to listeners, and an application can replace the listeners.
         boolean isReported = !isExistingTransaction(transaction)
                 && getTransactionExecutionListeners().contains(deliveries);
-        boolean needsMark = isMySql && isFenced(definition) && !isExistingTransaction(transaction);
         Mono<Void> begin = super.doBegin(synchronizationManager, transaction, definition)
                 .onErrorMap(
                         CannotCreateTransactionException.class,
-                        e -> e.getCause() instanceof FencingException refusal ? refusal : e)
-                .then(needsMark ? markAndCheck(synchronizationManager, transaction) : Mono.empty());
+                        e -> e.getCause() instanceof FencingException refusal ? refusal : e);
         return Mono.create(sink -> {
             AtomicBoolean cancelled = new AtomicBoolean();
             sink.onCancel(() -> cancelled.set(true));
@@ -87,49 +79,6 @@ final class FencedTransactionManager extends R2dbcTransactionManager {
             });
             begin.then(deliverOrEnd).contextWrite(sink.contextView()).subscribe(null, sink::error);
         });
-    }
-
-    /** Runs after Spring's begin, which would release the connection of a failed check without a reset. */
-    private Mono<Void> markAndCheck(TransactionSynchronizationManager synchronizationManager, Object transaction) {
-        return Mono.deferContextual(context -> {
-                    if (Lease.current(context).isEmpty()) {
-                        return Mono.empty();
-                    }
-                    MySqlTransaction checked = Objects.requireNonNull(
-                            MySqlTransaction.claim(synchronizationManager, obtainConnectionFactory()),
-                            "the driver reports no open transaction after its begin");
-                    marked.put(transaction, checked);
-                    return checked.mark().then(guard.check(checked.connection()));
-                })
-                .onErrorResume(failure -> doCleanupAfterCompletion(synchronizationManager, transaction)
-                        .then(Mono.error(failure)));
-    }
-
-    @Override
-    protected Mono<Void> doCommit(
-            TransactionSynchronizationManager synchronizationManager, GenericReactiveTransaction status) {
-        MySqlTransaction checked = marked.get(status.getTransaction());
-        return checked == null
-                ? super.doCommit(synchronizationManager, status)
-                : checked.beforeCommit(false).then(Mono.defer(() -> super.doCommit(synchronizationManager, status)));
-    }
-
-    @Override
-    protected Mono<Void> doRollback(
-            TransactionSynchronizationManager synchronizationManager, GenericReactiveTransaction status) {
-        Mono<Void> barrier = Mono.deferContextual(
-                context -> !isMySql && Lease.current(context).isPresent()
-                        ? RollbackBarrier.pass(synchronizationManager, obtainConnectionFactory())
-                        : Mono.empty());
-        return barrier.then(Mono.defer(() -> super.doRollback(synchronizationManager, status)));
-    }
-
-    @Override
-    protected Mono<Void> doCleanupAfterCompletion(
-            TransactionSynchronizationManager synchronizationManager, Object transaction) {
-        return Mono.fromSupplier(() -> marked.remove(transaction))
-                .flatMap(MySqlTransaction::reset)
-                .then(super.doCleanupAfterCompletion(synchronizationManager, transaction));
     }
 
     private static boolean isFenced(TransactionDefinition definition) {

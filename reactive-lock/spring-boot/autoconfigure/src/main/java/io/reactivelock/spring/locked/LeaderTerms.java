@@ -45,10 +45,10 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
 
     /** One election, and this instance's latest term in it. */
     private static final class Candidacy {
-        private volatile @Nullable Lease term;
+        private volatile @Nullable LeaderTerm term;
         private @Nullable Disposable campaign;
 
-        synchronized void begin(Supplier<Flux<Lease>> terms, String name) {
+        synchronized void begin(Supplier<Flux<LeaderTerm>> terms, String name) {
             if (campaign == null) {
                 campaign = terms.get()
                         .subscribe(
@@ -124,8 +124,10 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
     private <T> Flux<T> ifLeading(Method method, Supplier<Publisher<T>> work) {
         return Flux.defer(() -> {
             Candidacy candidacy = candidacies.get(Objects.requireNonNull(name(method)));
-            Lease term = candidacy == null ? null : candidacy.term;
-            return term == null || !term.isValid() ? Flux.empty() : during(term, work);
+            LeaderTerm term = candidacy == null ? null : candidacy.term;
+            return term == null || !term.lease().isValid()
+                    ? Flux.empty()
+                    : during(term.lease(), () -> term.fenced().thenMany(Flux.defer(work)));
         });
     }
 
@@ -158,7 +160,7 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
         LockProfiles profiles = beans.getBeanProvider(LockProfiles.class)
                 .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of()));
         candidacies.forEach(
-                (name, candidacy) -> candidacy.begin(() -> election.campaign(profiles.request(name)), name));
+                (name, candidacy) -> candidacy.begin(() -> LeaderTerm.campaign(election, profiles.request(name), beans), name));
     }
 
     /** Steps down, so that another instance can take over at once. */

@@ -1,0 +1,43 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The statements that fence one transaction of an application, in one kind of database. */
+interface CommitCheck {
+    /**
+     * A lease that must still be the highest at the commit.
+     *
+     * @param holder another session of the lease that keeps the fence locked, so that this one must not wait for it
+     */
+    record Claim(String resource, FencingToken token, @Nullable SqlSession<?> holder) {}
+
+    /** Returns the query that counts the enforced tables. */
+    Sql enforcedTables();
+
+    /** Returns the call that replies with a text for {@link OperatorCalls#token}. */
+    FenceCall highestToken(String resource);
+
+    /**
+     * Begins the transaction with a limit for its idle time, and then runs the early check.
+     *
+     * @param isPlain whether the driver's begin would only begin, without any setting
+     */
+    Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit, Mono<Void> early);
+
+    /** Prepares a check that the application asks for. */
+    Mono<Void> beforeOwnCheck();
+
+    /** Compares the tokens, and locks their fences until the end of the transaction. */
+    Mono<Void> check(List<Claim> claims);
+
+    /** Checks the claims, if there are any, and commits. */
+    Mono<Void> commit(List<Claim> claims, Mono<Void> ofDriver);
+
+    Mono<Void> rollBack(Mono<Void> ofDriver);
+}

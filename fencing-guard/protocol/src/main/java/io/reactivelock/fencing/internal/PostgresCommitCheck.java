@@ -1,0 +1,114 @@
+package io.reactivelock.fencing.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import reactor.core.publisher.Mono;
+
+/**
+ * The check at the commit on PostgreSQL. It travels in one text with COMMIT, and the server skips it if the transaction
+ * has written nothing. A shared lock lets the transactions of one holder commit side by side.
+ */
+record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions options, String what)
+        implements CommitCheck {
+    private static final String CHECK = """
+            DO $fence$ BEGIN
+            IF pg_catalog.pg_current_xact_id_if_assigned() IS NULL THEN RETURN; END IF;
+            IF pg_catalog.current_setting('lock_timeout') OPERATOR(pg_catalog.=) '0' THEN
+                PERFORM pg_catalog.set_config('lock_timeout', '%d', true);
+            END IF;
+            %sEND $fence$""";
+
+    /** The first comparison keeps a stale holder from waiting for its successor, who may wait for its rows. */
+    private static final String OF_CLAIM = """
+            PERFORM fencing_guard_confirm(%1$s, %2$d::pg_catalog.int8, '%3$s'::pg_catalog.text);
+            PERFORM FROM fencing_guard WHERE resource OPERATOR(pg_catalog.=) %1$s FOR SHARE%4$s;
+            PERFORM fencing_guard_confirm(%1$s, %2$d::pg_catalog.int8, '%3$s'::pg_catalog.text);
+            """;
+
+    @Override
+    public Sql enforcedTables() {
+        return Sql.of("SELECT pg_catalog.count(*) FROM pg_catalog.pg_trigger WHERE tgfoid OPERATOR(pg_catalog.=)"
+                + " pg_catalog.to_regprocedure('fencing_guard_unfenced()')::pg_catalog.oid");
+    }
+
+    @Override
+    public FenceCall highestToken(String resource) {
+        return OperatorCalls.highestToken(resource);
+    }
+
+    /** All statements take one round trip. SET takes no snapshot, so the application can still choose its level. */
+    @Override
+    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit, Mono<Void> early) {
+        Mono<Reply> limit = send("SET LOCAL idle_in_transaction_session_timeout = " + idleLimit.toMillis());
+        return Link.pipeline(ofDriver, Link.pipeline(limit, early));
+    }
+
+    @Override
+    public Mono<Void> beforeOwnCheck() {
+        return Mono.empty();
+    }
+
+    @Override
+    public Mono<Void> check(List<Claim> claims) {
+        return send(sql(claims)).onErrorMap(this::explain).then();
+    }
+
+    /** The driver's commit then finds no transaction, and only resets its own state. */
+    @Override
+    public Mono<Void> commit(List<Claim> claims, Mono<Void> ofDriver) {
+        return claims.isEmpty()
+                ? ofDriver
+                : PostgresDialect.confirmed(what, send(sql(claims) + "; COMMIT"))
+                        .onErrorMap(this::explain)
+                        .then(ofDriver);
+    }
+
+    @Override
+    public Mono<Void> rollBack(Mono<Void> ofDriver) {
+        return ofDriver;
+    }
+
+    /** The errors of the commit itself stay the driver's, so that the application's framework translates them. */
+    private Throwable explain(Throwable error) {
+        return errors.ofUser(what, Stage.OPEN, errors.ofFence(what, error)) instanceof FencingException own
+                        && !errors.isLost(error)
+                        && (own instanceof StaleTokenException
+                                || errors.isLockTimeout(own)
+                                || String.valueOf(error.getMessage()).contains("fence"))
+                ? own
+                : error;
+    }
+
+    /** Has no reply timeout, because it can queue behind the application's statements, or run its triggers. */
+    private Mono<Reply> send(String sql) {
+        return link.session().send(Sql.of(sql));
+    }
+
+    /** A text of several statements has no parameters, so names travel as hexadecimal digits. */
+    private String sql(List<Claim> claims) {
+        StringBuilder checks = new StringBuilder();
+        for (Claim claim : claims) {
+            String resource = "pg_catalog.convert_from(pg_catalog.decode('"
+                    + HexFormat.of().formatHex(claim.resource().getBytes(UTF_8)) + "', 'hex'), 'UTF8')";
+            checks.append(String.format(
+                    Locale.ROOT,
+                    OF_CLAIM,
+                    resource,
+                    claim.token().value(),
+                    claim.token().holder(),
+                    claim.holder() == null ? "" : " SKIP LOCKED"));
+        }
+        return String.format(Locale.ROOT, CHECK, options.lockTimeout().toMillis(), checks);
+    }
+}

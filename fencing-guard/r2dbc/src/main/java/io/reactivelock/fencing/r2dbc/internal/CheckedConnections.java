@@ -1,0 +1,89 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.Wrapped;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.PooledConnections;
+import java.lang.ref.WeakReference;
+import java.lang.reflect.Proxy;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
+
+/**
+ * Fences the connections that an application borrows under a fenced lease. A framework routes the {@code create()} of
+ * its factory through this class. Thread-safe. (E23)
+ */
+public final class CheckedConnections {
+    /** By the driver's factory, so that pools and proxies around one database share their leases. */
+    private static final Map<ConnectionFactory, WeakReference<FencedLeases<Connection>>> LEASES = new WeakHashMap<>();
+
+    private final FencedLeases<Connection> leases;
+    private final boolean isMySql;
+    private final Function<ContextView, @Nullable Object> scope;
+
+    /**
+     * @param scope returns an object that a transaction shares with the transactions inside it
+     */
+    public CheckedConnections(
+            ConnectionFactory factory, boolean checksEarly, Function<ContextView, @Nullable Object> scope) {
+        this.leases = leasesOf(factory);
+        this.isMySql = R2dbcPool.isMySql(factory);
+        this.scope = scope;
+        leases.use();
+        if (checksEarly) {
+            leases.checkEarly();
+        }
+    }
+
+    public static synchronized FencedLeases<Connection> leasesOf(ConnectionFactory factory) {
+        ConnectionFactory database = PooledConnections.bare(factory);
+        WeakReference<FencedLeases<Connection>> known = LEASES.get(database);
+        FencedLeases<Connection> leases = known == null ? null : known.get();
+        if (leases == null) {
+            leases = new FencedLeases<>();
+            LEASES.put(database, new WeakReference<>(leases));
+        }
+        return leases;
+    }
+
+    /** Returns the factory's own connection, unless the subscriber has a fenced lease. */
+    public Mono<Connection> create(Publisher<? extends Connection> request) {
+        return Mono.deferContextual(context -> {
+            FencedLeases.Chain<Connection> chain = leases.in(context);
+            return chain == null
+                    ? Mono.from(request)
+                    : Mono.<Connection>from(request)
+                            .contextWrite(Lender::exempt) // a factory below a pool must not check the same connection
+                            .map(connection -> leased(connection) != null
+                                    ? connection
+                                    : LeasedHandle.of(new LeasedConnection(connection, chain, scope.apply(context), isMySql)));
+        });
+    }
+
+    /** Runs the application's own check on a connection, and lets a leased one note it. */
+    public static Mono<Void> check(
+            Connection connection, Collection<FencingToken> tokens, Function<Connection, Mono<Void>> check) {
+        LeasedConnection leased = leased(Objects.requireNonNull(connection, "connection"));
+        return leased == null ? check.apply(connection) : leased.ownCheck(tokens, check);
+    }
+
+    private static @Nullable LeasedConnection leased(Connection connection) {
+        if (Proxy.isProxyClass(connection.getClass())
+                && Proxy.getInvocationHandler(connection) instanceof LeasedHandle handle) {
+            return handle.connection();
+        }
+        return connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner
+                ? leased(inner)
+                : null;
+    }
+}

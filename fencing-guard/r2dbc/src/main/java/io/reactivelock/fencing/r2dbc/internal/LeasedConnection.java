@@ -1,0 +1,229 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Batch;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Statement;
+import io.r2dbc.spi.TransactionDefinition;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.LeasedTransaction;
+import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.context.Context;
+
+/**
+ * A connection that an application has borrowed under fenced leases. Each commit checks them, and a write in
+ * auto-commit gets a checked transaction. Each end of a transaction revokes its gate; the next gate opens with the
+ * reply, and none opens after the close. A begin, an end and a write in auto-commit take turns, and ignore a cancel.
+ */
+final class LeasedConnection {
+    private final Connection real;
+    private final FencedLeases.Chain<Connection> chain;
+    private final @Nullable Object scope;
+    private final boolean isMySql;
+    private final AtomicReference<Mono<Void>> lastTurn = new AtomicReference<>(Mono.empty());
+    private final AtomicInteger autoCommitWrites = new AtomicInteger();
+    private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
+    private volatile LeasedTransaction<Connection> current;
+    private volatile Mono<Void> begun = Mono.empty();
+    private volatile boolean isClosed;
+    private volatile boolean isBroken;
+
+    LeasedConnection(Connection real, FencedLeases.Chain<Connection> chain, @Nullable Object scope, boolean isMySql) {
+        this.real = real;
+        this.chain = chain;
+        this.scope = scope;
+        this.isMySql = isMySql;
+        this.current = chain.on(real, scope);
+    }
+
+    Connection real() {
+        return real;
+    }
+
+    Gate gate() {
+        return current.gate();
+    }
+
+    StatementKind kindOf(String sql) {
+        return StatementKind.of(sql, isMySql);
+    }
+
+    boolean isAutoCommit() {
+        return autoCommitWrites.get() > 0 || PooledConnections.bare(real).isAutoCommit();
+    }
+
+    /** Sends a request of a statement, a batch or the connection. */
+    Flux<Object> send(Object owner, Publisher<?> request, StatementKind kind, boolean isSeries) {
+        return Flux.defer(() -> {
+            LeasedTransaction<Connection> transaction = current;
+            Flux<Object> gated = R2dbcHandle.gated(owner, request, transaction, isSeries);
+            return begun.thenMany(Flux.defer(() -> {
+                Throwable failure = transaction.failure();
+                if (failure != null || transaction.gate().isRevoked()) {
+                    return failure == null ? gated : Flux.error(failure);
+                }
+                if (!isAutoCommit()) {
+                    return admitted(transaction, transaction.before(kind)).thenMany(gated);
+                }
+                return switch (kind) {
+                    case READ, CONTROL -> gated;
+                    case OUTSIDE -> admitted(transaction, transaction.compare()).thenMany(gated);
+                    default -> owner instanceof Statement || owner instanceof Batch
+                            ? AutoCommitWrite.results(this, request, kind)
+                            : AutoCommitWrite.values(this, owner, request, kind);
+                };
+            }));
+        });
+    }
+
+    Mono<Void> ownCheck(Collection<FencingToken> tokens, Function<Connection, Mono<Void>> check) {
+        Mono<Void> onReal = check.apply(real);
+        return Mono.defer(() -> {
+            LeasedTransaction<Connection> transaction = current;
+            return begun.then(Mono.defer(() -> {
+                Throwable failure = transaction.failure();
+                return failure == null ? admitted(transaction, transaction.ownCheck(tokens, onReal)) : Mono.error(failure);
+            }));
+        });
+    }
+
+    /** Runs the guard's own statements to their end, as one request at the gate. */
+    private static Mono<Void> admitted(LeasedTransaction<Connection> transaction, Mono<Void> statements) {
+        return Mono.defer(() -> {
+            Gate.Request request = transaction.gate().admit(null);
+            return statements.doOnTerminate(request::end).cache();
+        });
+    }
+
+    Mono<Void> begin(@Nullable TransactionDefinition definition) {
+        Mono<Void> ofDriver =
+                Mono.defer(() -> Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition)));
+        boolean isReadOnly =
+                definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
+        return Mono.defer(() -> {
+            LeasedTransaction<Connection> transaction = current;
+            Mono<Void> begin = admitted(transaction, inTurn(() -> isReadOnly || transaction.hasBegun()
+                    ? ofDriver
+                    : transaction.begin(ofDriver, isPlain(definition), true))).cache();
+            begun = begin.onErrorComplete();
+            return begin;
+        });
+    }
+
+    /** A driver's own type of definition can have further attributes. */
+    private static boolean isPlain(@Nullable TransactionDefinition definition) {
+        return definition == null
+                || (definition.getClass().getName().startsWith("org.springframework.")
+                        && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) == null
+                        && Objects.requireNonNullElse(definition.getAttribute(TransactionDefinition.LOCK_WAIT_TIMEOUT), Duration.ZERO).isZero());
+    }
+
+    Mono<Void> commit() {
+        return end(transaction -> transaction.commit(commitOfDriver(), rollbackOfDriver()));
+    }
+
+    Mono<Void> rollBack() {
+        return end(transaction -> transaction.rollBack(rollbackOfDriver()));
+    }
+
+    /** Turning auto-commit on commits the open transaction. */
+    Mono<Void> setAutoCommit(boolean value) {
+        return Mono.defer(() -> value && !isAutoCommit() ? commit() : Mono.empty())
+                .then(Mono.defer(() -> admitted(current, inTurn(() -> Mono.from(real.setAutoCommit(value))))));
+    }
+
+    private Mono<Void> end(Function<LeasedTransaction<Connection>, Mono<Void>> step) {
+        return Mono.defer(() -> {
+            LeasedTransaction<Connection> ending = current;
+            if (isClosed) {
+                return Mono.error(ending.gate().late());
+            }
+            ending.quiet().subscribe();
+            return inTurn(() -> ending != current ? Mono.empty() : step.apply(ending).doOnTerminate(() -> openNext(ending)));
+        });
+    }
+
+    private synchronized void openNext(LeasedTransaction<Connection> ended) {
+        if (ended.isUnusable()) {
+            isBroken = true;
+        } else if (!isClosed) {
+            current = chain.on(real, scope);
+        }
+    }
+
+    /**
+     * Runs the body of a write in auto-commit in a checked transaction of its own.
+     *
+     * @param body completes when it has subscribed to its last request
+     */
+    Mono<Void> inOwnTransaction(StatementKind kind, Function<LeasedTransaction<Connection>, Mono<Void>> body) {
+        return admitted(current, inTurn(() -> {
+            LeasedTransaction<Connection> own = chain.on(real, scope);
+            autoCommitWrites.incrementAndGet();
+            return own.begin(Mono.defer(() -> Mono.from(real.beginTransaction())), true, kind != StatementKind.QUERY)
+                    .then(Mono.defer(() -> own.failure() == null ? own.before(kind).then(body.apply(own)) : Mono.empty()))
+                    .doOnError(own::doom)
+                    .onErrorComplete()
+                    .then(own.commit(commitOfDriver(), rollbackOfDriver()))
+                    .doOnTerminate(() -> {
+                        isBroken |= own.isUnusable();
+                        autoCommitWrites.decrementAndGet();
+                    });
+        }));
+    }
+
+    Mono<Void> close() {
+        return closing;
+    }
+
+    /** Rolls back an open transaction, which a pool would pass on after a cancelled begin. */
+    private Mono<Void> closeOnce() {
+        LeasedTransaction<Connection> last;
+        synchronized (this) {
+            isClosed = true;
+            last = current;
+        }
+        ReplyTimeouts timeouts = chain.timeouts();
+        last.quiet().subscribe();
+        Mono<Void> cleaned = inTurn(() -> isBroken || (isAutoCommit() && !last.hasBegun())
+                ? last.quiet()
+                : last.rollBack(rollbackOfDriver()));
+        return timeouts.limit(cleaned)
+                .then(Mono.fromSupplier(() -> isBroken))
+                .onErrorReturn(true)
+                .flatMap(isUnusable -> Mono.create(sink ->
+                        PooledConnections.giveBack(real, isUnusable, timeouts, Context.of(sink.contextView()), sink::success)));
+    }
+
+    /** Starts the step after the earlier ones, and runs it to its end. */
+    private Mono<Void> inTurn(Supplier<Mono<Void>> step) {
+        return Mono.defer(() -> {
+                    Sinks.Empty<Void> turn = Sinks.empty();
+                    return lastTurn.getAndSet(turn.asMono()).then(Mono.defer(step)).doOnTerminate(turn::tryEmitEmpty);
+                })
+                .cache();
+    }
+
+    private Mono<Void> commitOfDriver() {
+        return Mono.defer(() -> Mono.from(real.commitTransaction()));
+    }
+
+    private Mono<Void> rollbackOfDriver() {
+        return Mono.defer(() -> Mono.from(real.rollbackTransaction()));
+    }
+}

@@ -1,0 +1,72 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Batch;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Statement;
+import io.r2dbc.spi.TransactionDefinition;
+import io.reactivelock.fencing.internal.Handle;
+import io.reactivelock.fencing.internal.StatementKind;
+import java.lang.reflect.Method;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+
+/** A connection, statement or batch of a {@link LeasedConnection}, which decides on each request when it is subscribed. */
+final class LeasedHandle extends Handle {
+    private final LeasedConnection connection;
+    private volatile StatementKind kind;
+    private volatile boolean isSeries;
+
+    private LeasedHandle(Object target, LeasedConnection connection, StatementKind kind) {
+        super(target, connection.gate());
+        this.connection = connection;
+        this.kind = kind;
+    }
+
+    static Connection of(LeasedConnection connection) {
+        return (Connection)
+                new LeasedHandle(connection.real(), connection, StatementKind.READ).proxy(R2dbcHandle.INTERFACES);
+    }
+
+    LeasedConnection connection() {
+        return connection;
+    }
+
+    @Override
+    protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
+        String name = method.getName();
+        if (!(target instanceof Connection real)) {
+            if (name.equals("add") && target instanceof Batch) {
+                kind = kind.and(connection.kindOf(String.valueOf(arguments[0])));
+            }
+            isSeries |= name.equals("add") && target instanceof Statement;
+            return lent(method.invoke(target, arguments), kind);
+        }
+        return switch (name) {
+            case "beginTransaction" -> connection.begin(arguments == null ? null : (TransactionDefinition) arguments[0]);
+            case "commitTransaction" -> connection.commit();
+            case "rollbackTransaction" -> connection.rollBack();
+            case "setAutoCommit" -> connection.setAutoCommit(Boolean.TRUE.equals(arguments[0]));
+            case "isAutoCommit" -> connection.isAutoCommit();
+            case "close" -> connection.close();
+            case "getNotifications", "cancelRequest", "validate" -> method.invoke(target, arguments);
+            default -> {
+                Object value = method.invoke(R2dbcHandle.receiver(real, method, connection.gate()), arguments);
+                Object lent = lent(value, switch (name) {
+                    case "createStatement" -> connection.kindOf(String.valueOf(arguments[0]));
+                    case "copyIn" -> StatementKind.WRITE;
+                    default -> StatementKind.READ;
+                });
+                yield R2dbcHandle.fits(lent, method, arguments) ? lent : value;
+            }
+        };
+    }
+
+    private @Nullable Object lent(@Nullable Object value, StatementKind of) {
+        if (value instanceof Publisher<?> request) {
+            return R2dbcHandle.like(request, connection.send(target, request, of, isSeries));
+        }
+        return value == null || value == target
+                ? value
+                : new LeasedHandle(value, connection, of).proxy(R2dbcHandle.INTERFACES);
+    }
+}
