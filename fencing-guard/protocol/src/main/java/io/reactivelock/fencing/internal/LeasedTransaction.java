@@ -82,6 +82,7 @@ public final class LeasedTransaction<C> {
      */
     public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean mayCheckEarly) {
         hasBegun = true;
+        link.beginning();
         KeepAlive holder = KeepAlive.whileValid(chain.context, chain.leases.keySet());
         return own(chain.all.checksEarly(link, statements.enforcedTables()).flatMap(isEarly -> statements
                 .begin(ofDriver, isPlain, holder.limit(chain.options()), isEarly && mayCheckEarly ? early() : Mono.empty())
@@ -100,7 +101,7 @@ public final class LeasedTransaction<C> {
         });
         return tokens.isEmpty()
                 ? Mono.empty()
-                : holding(tokens.values(), chain.guard().check(connection, tokens))
+                : holding(tokens.values(), chain.guard().observed(chain.guard().fences().check(link, tokens)))
                         .doOnError(this::doom)
                         .onErrorComplete();
     }
