@@ -47,4 +47,19 @@
       </dependency>
     </dependencies>
   </dependencyManagement>
+
+  <profiles>
+    <!-- -Dpublished leaves these tests out -->
+    <profile>
+      <id>generated-tests</id>
+      <activation>
+        <property>
+          <name>!published</name>
+        </property>
+      </activation>
+      <modules>
+        <module>generated-tests</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

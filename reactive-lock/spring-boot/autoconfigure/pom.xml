@@ -296,6 +296,13 @@
       <artifactId>mutiny</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.jooq</groupId>
+      <artifactId>jooq</artifactId>
+      <!-- the last line of versions that runs on Java 17 -->
+      <version>3.19.40</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -97,9 +97,13 @@ public final class Database implements AutoCloseable {
 
     /** Returns a pool of one connection, which starts its session with the given statement. */
     public ConnectionPool r2dbcPool(String first) {
+        return r2dbcPool(first, 1);
+    }
+
+    public ConnectionPool r2dbcPool(String first, int size) {
         return new ConnectionPool(ConnectionPoolConfiguration.builder(new Prepared(first))
                 .initialSize(0)
-                .maxSize(1)
+                .maxSize(size)
                 .build());
     }
 

@@ -189,6 +189,7 @@ final class Director implements AutoCloseable {
             if (outcome != Outcome.COMMITTED && journal.deservesCommit() && !caller.wasInterrupted()) {
                 faults.add(Fault.NEEDLESS_FAILURE);
             }
+            faults.retainAll(first.target().excludes(program.entryPoint()));
             String evidence = "outcome " + outcome + ", error " + caller.error() + "\nconfirmed " + journal.confirmed()
                     + ", read by the next holder " + Ledger.numbers(read) + ", at the end " + present + ", unchecked "
                     + Ledger.numbers(rows.stream().filter(row -> !row.checked()).toList());

@@ -98,6 +98,10 @@ class GeneratedProgramsTest {
                     : new R2dbcTarget(database, locks, slot);
         }
 
+        Target control(Database database, LockClient locks, int slot) {
+            return target(database, locks, slot);
+        }
+
         @ParameterizedTest
         @MethodSource("pairs")
         @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
@@ -140,8 +144,7 @@ class GeneratedProgramsTest {
         @MethodSource("pairs")
         void findsALateWriteWithoutTheHandle(Pair pair) throws SQLException {
             try (Database database = Database.create(pair);
-                    Director director =
-                            new Director(database, this::target, target -> Map.of("control", target.withoutHandle()))) {
+                    Director director = new Director(database, this::control, target -> Map.of("control", target.withoutHandle()))) {
                 Stream<Set<Fault>> faults = Seeds.fixed(100_000)
                         .of(pair)
                         .mapToObj(director::program)

@@ -2,11 +2,13 @@ package io.reactivelock.generated.programs;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.generated.Database;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import reactor.core.publisher.Mono;
 
-/** An application on one client library, with a pool of one connection. A further library needs only this. */
+/** An application on one client library, with the smallest possible pool. A further library needs only this. */
 interface Target extends AutoCloseable {
     interface Factory {
         /** Creates an application. The slot is a row for the entry points that lock one. */
@@ -26,6 +28,11 @@ interface Target extends AutoCloseable {
     List<Style> styles();
 
     List<Form> forms();
+
+    /** Returns the faults that the library rules out for an entry point. */
+    default Set<Fault> excludes(String entryPoint) {
+        return EnumSet.allOf(Fault.class);
+    }
 
     /** Tells whether a caller can cancel. Otherwise it gives up by failing its work. */
     boolean canCancel();

@@ -17,18 +17,21 @@ interface CommitCheck {
      */
     record Claim(String resource, FencingToken token, @Nullable SqlSession<?> holder) {}
 
-    /** Returns the query that counts the enforced tables. */
+    /** Returns the query for the names of the enforced tables. */
     Sql enforcedTables();
 
     /** Returns the call that replies with a text for {@link OperatorCalls#token}. */
     FenceCall highestToken(String resource);
 
     /**
-     * Begins the transaction with a limit for its idle time, and then runs the early check.
+     * Begins the transaction with a limit for its idle time.
      *
      * @param isPlain whether the driver's begin would only begin, without any setting
      */
-    Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit, Mono<Void> early);
+    Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit);
+
+    /** Runs a check ahead of an application's statement, and completes when that statement may follow. */
+    Mono<Void> ahead(Mono<Void> check);
 
     /** Prepares a check that the application asks for. */
     Mono<Void> beforeOwnCheck();

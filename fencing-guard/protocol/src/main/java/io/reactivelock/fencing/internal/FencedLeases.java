@@ -7,11 +7,15 @@ import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -28,7 +32,7 @@ public final class FencedLeases<C> {
     private final Map<FencingToken, Fenced<C>> advanced = Collections.synchronizedMap(new WeakHashMap<>());
 
     private volatile boolean isUsed;
-    private volatile @Nullable Boolean checksEarly;
+    private volatile @Nullable Predicate<String> namesEnforcedTable;
 
     /** One advanced token. */
     static final class Fenced<C> {
@@ -58,9 +62,8 @@ public final class FencedLeases<C> {
         return isUsed;
     }
 
-    /** Makes the check precede the first write too, as an enforced table demands. */
-    public void checkEarly() {
-        checksEarly = true;
+    void forgetEnforcedTables() {
+        namesEnforcedTable = null;
     }
 
     void advanced(SqlGuard<C> guard, String resource, FencingToken token) {
@@ -105,16 +108,24 @@ public final class FencedLeases<C> {
         return Objects.requireNonNull(token.lock());
     }
 
-    /** Asks the database once, because a migration can have enforced a table. */
-    Mono<Boolean> checksEarly(Link<?> link, Sql anyEnforced) {
-        Boolean known = checksEarly;
+    /**
+     * Tells whether a statement names an enforced table, or calls a procedure that can write one. Asks the database
+     * once, because a migration can have enforced a table.
+     */
+    Mono<Boolean> mayWriteEnforcedTable(String sql, Link<?> link, Sql enforcedTables) {
+        Predicate<String> known = namesEnforcedTable;
         return known != null
-                ? Mono.just(known)
-                : link.row(anyEnforced).map(reply -> {
-                    boolean isEarly = reply.number() > 0 || Boolean.TRUE.equals(checksEarly);
-                    checksEarly = isEarly;
-                    return isEarly;
+                ? Mono.just(known.test(sql))
+                : link.send(enforcedTables).map(reply -> {
+                    Predicate<String> names = reply.rows().isEmpty() ? any -> false : naming(reply.texts());
+                    namesEnforcedTable = names;
+                    return names.test(sql);
                 });
+    }
+
+    private static Predicate<String> naming(List<String> tables) {
+        String words = tables.stream().distinct().map(Pattern::quote).collect(Collectors.joining("|"));
+        return Pattern.compile("(?i)(?<!\\w)(?:" + words + ")(?!\\w)|^\\s*+(?:call|do)\\b").asPredicate();
     }
 
     /** The fenced leases around one borrower of a connection. */

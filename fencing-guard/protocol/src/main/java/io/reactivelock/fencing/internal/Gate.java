@@ -23,6 +23,7 @@ public final class Gate {
     private int running;
     private volatile boolean isRevoked;
     private volatile @Nullable FencingGuardException misuse;
+    private volatile @Nullable Throwable failure;
 
     /**
      * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
@@ -101,6 +102,18 @@ public final class Gate {
         FencingGuardException error = new FencingGuardException(Kind.PERMANENT, what + ": " + reason, null);
         misuse = error;
         return error;
+    }
+
+    /** Records the first error that dooms the transaction. */
+    public synchronized void doom(Throwable error) {
+        if (failure == null) {
+            failure = error;
+        }
+    }
+
+    /** Returns the error that has doomed the transaction. It is the cause of each later error. */
+    public @Nullable Throwable failure() {
+        return failure;
     }
 
     public boolean isRevoked() {

@@ -23,8 +23,8 @@ import reactor.core.publisher.Mono;
  * One transaction that an application begins and ends itself, under fenced leases. (E23)
  *
  * <p>The commit first checks all leases. That suffices: either the next holder's advance waits for this commit, or the
- * check fails. A check at the start would run the transactions of one holder in sequence, so it is added only where an
- * enforced table or the application demands it.
+ * check fails. A check at the start would run the transactions of one holder in sequence, so it precedes only a
+ * statement that an enforced table would reject, or that commits by itself.
  *
  * @param <C> the driver's type of a connection
  */
@@ -39,7 +39,6 @@ public final class LeasedTransaction<C> {
     private final Disposable.Swap keepAlive = Disposables.swap();
     private volatile boolean hasBegun;
     private volatile boolean mayHaveWritten;
-    private volatile @Nullable Throwable failure;
 
     LeasedTransaction(FencedLeases.Chain<C> chain, C connection, @Nullable Object scope) {
         this.chain = chain;
@@ -65,45 +64,45 @@ public final class LeasedTransaction<C> {
         return hasBegun;
     }
 
-    /** Returns the error that has doomed this transaction, if there is one. */
-    public @Nullable Throwable failure() {
-        return failure;
-    }
-
-    public void doom(Throwable error) {
-        failure = error;
+    /**
+     * Begins the transaction.
+     *
+     * @param isPlain whether the driver's begin would only begin, without any setting
+     */
+    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain) {
+        hasBegun = true;
+        KeepAlive holder = KeepAlive.whileValid(chain.context, chain.leases.keySet());
+        return own(statements
+                .begin(ofDriver, isPlain, holder.limit(chain.options()))
+                .doOnSuccess(begun -> keepAlive.update(holder.start(link.session(), "SELECT 1", reply -> true))));
     }
 
     /**
-     * Begins the transaction. A rejection of the early check dooms it, because frameworks wrap the error of a begin.
+     * Locks the fences now, except those that an outer transaction holds. A rejection dooms this transaction.
      *
-     * @param isPlain whether the driver's begin would only begin, without any setting
-     * @param mayCheckEarly false for a query, whose rows the holder may read while it writes on other connections
+     * @param again whether to check a fence that this transaction has locked before
      */
-    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean mayCheckEarly) {
-        hasBegun = true;
-        link.beginning();
-        KeepAlive holder = KeepAlive.whileValid(chain.context, chain.leases.keySet());
-        return own(chain.all.checksEarly(link, statements.enforcedTables()).flatMap(isEarly -> statements
-                .begin(ofDriver, isPlain, holder.limit(chain.options()), isEarly && mayCheckEarly ? early() : Mono.empty())
-                .doOnSuccess(begun -> keepAlive.update(holder.start(link.session(), "SELECT 1", reply -> true)))));
-    }
-
-    /** An inner transaction cannot lock a fence that its outer one holds. */
-    private Mono<Void> early() {
-        Map<String, FencingToken> tokens = new TreeMap<>();
-        chain.leases.forEach((token, fenced) -> {
-            FencedLeases.Holding other = fenced.holding;
-            boolean isInner = other != null && !other.gate().isRevoked() && scope != null && other.scope() == scope;
-            if (!isInner && !chain.guard().isWriting(chain.context, FencedLeases.name(token))) {
-                tokens.put(FencedLeases.name(token), token);
-            }
+    private Mono<Void> early(boolean again) {
+        return Mono.defer(() -> {
+            Map<String, FencingToken> tokens = new TreeMap<>();
+            chain.leases.forEach((token, fenced) -> {
+                FencedLeases.Holding other = fenced.holding;
+                boolean isHeld = other != null
+                        && (other.gate() == gate
+                                ? !again
+                                : !other.gate().isRevoked() && scope != null && other.scope() == scope);
+                if (!isHeld && !chain.guard().isWriting(chain.context, FencedLeases.name(token))) {
+                    tokens.put(FencedLeases.name(token), token);
+                }
+            });
+            Gate.Request request = tokens.isEmpty() ? null : gate.tryAdmit();
+            return request == null
+                    ? Mono.empty()
+                    : own(holding(tokens.values(), chain.guard().fences().check(link, tokens)))
+                            .doOnError(gate::doom)
+                            .onErrorComplete()
+                            .doOnTerminate(request::end);
         });
-        return tokens.isEmpty()
-                ? Mono.empty()
-                : holding(tokens.values(), chain.guard().observed(chain.guard().fences().check(link, tokens)))
-                        .doOnError(this::doom)
-                        .onErrorComplete();
     }
 
     /** Runs a check that the application asks for. */
@@ -123,16 +122,19 @@ public final class LeasedTransaction<C> {
     }
 
     /** Prepares a statement inside this transaction. */
-    public Mono<Void> before(StatementKind kind) {
+    public Mono<Void> before(UserStatement statement) {
+        StatementKind kind = statement.kind();
         mayHaveWritten |= kind != StatementKind.READ && kind != StatementKind.CONTROL;
-        if (!mayHaveWritten || (kind != StatementKind.COMMITTING && kind != StatementKind.CONTROL)) {
-            return Mono.empty();
-        }
-        // on PostgreSQL, the check at the commit would skip a transaction that is yet to write
-        Mono<Void> check = kind == StatementKind.COMMITTING
-                ? early().then(Mono.defer(() -> Mono.justOrEmpty(failure).flatMap(Mono::error)))
-                : Mono.empty();
-        return own(check.then(claiming(statements::check)));
+        Mono<Void> unlessDoomed = Mono.defer(() -> Mono.justOrEmpty(gate.failure()).flatMap(Mono::error));
+        return switch (kind) {
+            case READ, QUERY, OUTSIDE -> Mono.empty();
+            case CONTROL -> mayHaveWritten ? checkOthers() : Mono.empty();
+            case WRITE -> chain.all
+                    .mayWriteEnforcedTable(statement.sql().toString(), link, statements.enforcedTables())
+                    .flatMap(isEnforced -> isEnforced ? statements.ahead(early(false)).then(unlessDoomed) : Mono.empty());
+            // on PostgreSQL, the check of the commit would skip a transaction that is yet to write
+            case COMMITTING -> early(true).then(unlessDoomed).then(checkOthers());
+        };
     }
 
     /** Compares the tokens without a lock, ahead of a statement that no transaction can contain. */
@@ -148,7 +150,7 @@ public final class LeasedTransaction<C> {
                 .then();
     }
 
-    /** Checks the leases inside a transaction of the guard or a tool, which commits next. */
+    /** Checks the leases inside a transaction that something else commits next. */
     Mono<Void> checkOthers() {
         return own(claiming(statements::check));
     }
@@ -156,7 +158,7 @@ public final class LeasedTransaction<C> {
     /** Revokes the gate, waits for the running requests, checks and commits. A failure rolls back. */
     public Mono<Void> commit(Mono<Void> ofDriver, Mono<Void> rollbackOfDriver) {
         return own(quiet().then(Mono.defer(() -> {
-                    Throwable doomed = failure;
+                    Throwable doomed = gate.failure();
                     if (doomed != null) {
                         return Mono.error(doomed);
                     }
@@ -166,10 +168,16 @@ public final class LeasedTransaction<C> {
                 }))
                 .doOnSuccess(committed -> hasBegun = false)
                 .onErrorResume(error -> rollBack(rollbackOfDriver)
-                        .then(error == failure || error instanceof StaleTokenException ? Mono.empty() : compareAll())
+                        .then(isExplained(error) ? Mono.empty() : compareAll())
                         // above READ COMMITTED, a changed fence first shows as a conflict
                         .onErrorComplete(e -> !(e instanceof StaleTokenException) || isMaybeCommitted(error))
                         .then(Mono.error(error))));
+    }
+
+    private boolean isExplained(Throwable error) {
+        return error == gate.failure()
+                || error instanceof StaleTokenException
+                || (error instanceof FencingGuardException own && !own.isTransient());
     }
 
     private boolean isMaybeCommitted(Throwable error) {
@@ -226,8 +234,8 @@ public final class LeasedTransaction<C> {
         }
     }
 
-    /** Gives the guard's statements the leases of the borrower, and reports their errors to the observer. */
+    /** Gives the guard's statements the leases of the borrower, and reports each error once to the observer. */
     private Mono<Void> own(Mono<Void> step) {
-        return chain.guard().observed(step).onErrorStop().contextWrite(ofSubscriber -> chain.context);
+        return step.onErrorResume(error -> error != gate.failure(), error -> chain.guard().observed(Mono.error(error))).onErrorStop().contextWrite(ofSubscriber -> chain.context);
     }
 }

@@ -19,7 +19,6 @@ public final class Link<C> extends Borrowed {
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
-    private volatile boolean hasSentBegin;
 
     Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts) {
         this.session = session;
@@ -38,15 +37,6 @@ public final class Link<C> extends Borrowed {
 
     SqlSession<C> session() {
         return session;
-    }
-
-    /** Notes that all further statements follow a BEGIN, which the driver reports only with its reply. */
-    void beginning() {
-        hasSentBegin = true;
-    }
-
-    SqlSession.State state() {
-        return hasSentBegin ? SqlSession.State.OPEN : session.state();
     }
 
     Mono<Reply> send(Sql statement) {

@@ -48,7 +48,7 @@ final class MySqlCommitCheck implements CommitCheck {
 
     @Override
     public Sql enforcedTables() {
-        return Sql.of(MySqlTriggers.COUNT);
+        return Sql.of(MySqlTriggers.TABLES);
     }
 
     @Override
@@ -57,12 +57,17 @@ final class MySqlCommitCheck implements CommitCheck {
     }
 
     @Override
-    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit, Mono<Void> early) {
+    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit) {
         skipsDriver = isPlain && link.session().state() == SqlSession.State.AUTO_COMMIT;
         isOpened = true;
         return (skipsDriver ? Mono.empty() : ofDriver)
                 .then(send(OPEN + MySqlArguments.seconds(idleLimit) + ")"))
-                .then(early);
+                .then();
+    }
+
+    @Override
+    public Mono<Void> ahead(Mono<Void> check) {
+        return check;
     }
 
     /** A savepoint exists only in the checked transaction, so the commit can tell that one from a later one. */

@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /**
  * The check at the commit on PostgreSQL. It travels in one text with COMMIT, and the server skips it if the transaction
@@ -38,7 +39,8 @@ record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions
 
     @Override
     public Sql enforcedTables() {
-        return Sql.of("SELECT pg_catalog.count(*) FROM pg_catalog.pg_trigger WHERE tgfoid OPERATOR(pg_catalog.=)"
+        return Sql.of("SELECT DISTINCT relname::pg_catalog.text FROM pg_catalog.pg_trigger JOIN pg_catalog.pg_class"
+                + " ON pg_class.oid OPERATOR(pg_catalog.=) tgrelid WHERE tgfoid OPERATOR(pg_catalog.=)"
                 + " pg_catalog.to_regprocedure('fencing_guard_unfenced()')::pg_catalog.oid");
     }
 
@@ -47,11 +49,20 @@ record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions
         return OperatorCalls.highestToken(resource);
     }
 
-    /** All statements take one round trip. SET takes no snapshot, so the application can still choose its level. */
+    /** Both statements take one round trip. SET takes no snapshot, so the application can still choose its level. */
     @Override
-    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit, Mono<Void> early) {
+    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit) {
         Mono<Reply> limit = send("SET LOCAL idle_in_transaction_session_timeout = " + idleLimit.toMillis());
-        return Link.pipeline(ofDriver, Link.pipeline(limit, early));
+        return Link.pipeline(ofDriver, limit).then();
+    }
+
+    /** The statement need not wait for the reply, because a failed check aborts the transaction. */
+    @Override
+    public Mono<Void> ahead(Mono<Void> check) {
+        return Mono.create(sink -> {
+            check.subscribe(null, null, null, Context.of(sink.contextView()));
+            sink.success();
+        });
     }
 
     @Override

@@ -132,7 +132,7 @@ final class PostgresFences implements Fences {
         return Mono.deferContextual(context -> {
                     KeepAlive holder = KeepAlive.of(leases, context, tokens, transactions.options());
                     Mono<Reply> check = ofFence(call, callers.send(holder.limited(call)));
-                    Mono<Reply> inTransaction = switch (callers.state()) {
+                    Mono<Reply> inTransaction = switch (callers.session().state()) {
                         case OPEN -> check;
                         case UNKNOWN -> Link.pipeline(callers.send(PostgresFence.stillOpen()), check);
                         case AUTO_COMMIT -> Mono.error(FenceErrors.autoCommit(call.what()));

@@ -47,7 +47,7 @@ public final class SqlGuard<C> {
     }
 
     public Mono<Void> enforce(String table, String resource) {
-        return observed(fences.enforce(table, resource)).doOnSuccess(done -> transactions.fenced().checkEarly());
+        return observed(fences.enforce(table, resource)).doOnSuccess(done -> transactions.fenced().forgetEnforcedTables());
     }
 
     public Mono<Void> lift(String table) {

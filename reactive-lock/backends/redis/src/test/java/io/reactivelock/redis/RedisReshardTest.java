@@ -123,7 +123,7 @@ class RedisReshardTest {
     @DisplayName("A7, D1: a lease is renewed at each stage of the move, its release follows, and its waiter is next")
     void holding() {
         Lease held = get(holders.acquire(request));
-        Mono<Lease> waiting = waiters.acquire(request).cache();
+        Mono<Lease> waiting = waiters.acquire(request.waitTime(PATIENCE)).cache();
         Disposable running = waiting.subscribe();
         await("it waits", () -> connection.sync().exists("lock:{" + name + "}:wait") == 1);
 

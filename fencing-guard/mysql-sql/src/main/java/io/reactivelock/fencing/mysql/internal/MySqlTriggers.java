@@ -29,8 +29,8 @@ public final class MySqlTriggers {
     private static final int MAX_EXPRESSION = 10_000;
     private static final String PREFIX = "fencing_guard_enforce_";
 
-    /** Replies with the number of the guard's triggers that the user may see in the session's database. */
-    public static final String COUNT = "SELECT COUNT(*) FROM information_schema.TRIGGERS"
+    /** Replies with the table of each of the guard's triggers that the user may see in the session's database. */
+    public static final String TABLES = "SELECT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
             + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'";
 
     private static final Map<String, List<String>> ROWS_OF_EVENT =

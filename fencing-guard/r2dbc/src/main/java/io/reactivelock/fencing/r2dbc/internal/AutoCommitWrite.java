@@ -4,7 +4,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.internal.Handle;
 import io.reactivelock.fencing.internal.LeasedTransaction;
-import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.UserStatement;
 import java.lang.reflect.Method;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -37,16 +37,16 @@ final class AutoCommitWrite extends Handle {
     /** One subscription to a statement. A further result releases the values of the one before it. */
     private static final class Execution {
         private final LeasedConnection connection;
-        private final StatementKind kind;
+        private final UserStatement statement;
         private final LeasedTransaction<Connection> transaction;
         private volatile Sinks.Empty<Void> last = Sinks.empty();
 
         /** The release of the latest result that has a reader. The reader of the last result gets the error. */
         private volatile Sinks.@Nullable Empty<Void> read;
 
-        Execution(LeasedConnection connection, StatementKind kind, LeasedTransaction<Connection> transaction) {
+        Execution(LeasedConnection connection, UserStatement statement, LeasedTransaction<Connection> transaction) {
             this.connection = connection;
-            this.kind = kind;
+            this.statement = statement;
             this.transaction = transaction;
         }
 
@@ -64,12 +64,12 @@ final class AutoCommitWrite extends Handle {
     }
 
     /** Runs a statement or a batch, and completes after the commit. */
-    static Flux<Object> results(LeasedConnection connection, Publisher<?> request, StatementKind kind) {
+    static Flux<Object> results(LeasedConnection connection, Publisher<?> request, UserStatement statement) {
         return Flux.create(sink -> {
             AtomicReference<@Nullable Execution> started = new AtomicReference<>();
             connection
-                    .inOwnTransaction(kind, transaction -> Mono.defer(() -> {
-                        Execution execution = new Execution(connection, kind, transaction);
+                    .inOwnTransaction(statement, transaction -> Mono.defer(() -> {
+                        Execution execution = new Execution(connection, statement, transaction);
                         started.set(execution);
                         return sink.isCancelled()
                                 ? Mono.empty()
@@ -97,12 +97,12 @@ final class AutoCommitWrite extends Handle {
     }
 
     /** Runs a request that emits values, such as a COPY, or a result that is read after its execution has ended. */
-    static Flux<Object> values(LeasedConnection connection, Object owner, Publisher<?> request, StatementKind kind) {
+    static Flux<Object> values(LeasedConnection connection, Object owner, Publisher<?> request, UserStatement statement) {
         return Flux.defer(() -> {
             Sinks.One<LeasedTransaction<Connection>> begun = Sinks.one();
             Sinks.Empty<Void> read = Sinks.empty();
             Mono<Void> committed = connection
-                    .inOwnTransaction(kind, transaction -> Mono.fromRunnable(() -> begun.tryEmitValue(transaction)).then(read.asMono()))
+                    .inOwnTransaction(statement, transaction -> Mono.fromRunnable(() -> begun.tryEmitValue(transaction)).then(read.asMono()))
                     .cache();
             Flux<Object> values = Mono.firstWithSignal(begun.asMono(), committed.then(Mono.empty()))
                     .flatMapMany(transaction -> gated(owner, request, transaction));
@@ -122,7 +122,7 @@ final class AutoCommitWrite extends Handle {
         return R2dbcHandle.like(request, Flux.defer(() -> {
             // r2dbc-postgresql sends a bound statement only when its result is read
             if (gate.isRevoked()) {
-                return release.asMono().thenMany(values(execution.connection, target, request, execution.kind));
+                return release.asMono().thenMany(values(execution.connection, target, request, execution.statement));
             }
             execution.read = release;
             return heldBack(gated(target, request, execution.transaction), release.asMono());
@@ -130,7 +130,7 @@ final class AutoCommitWrite extends Handle {
     }
 
     private static Flux<Object> gated(Object owner, Publisher<?> request, LeasedTransaction<Connection> transaction) {
-        return R2dbcHandle.gated(owner, Flux.from(request).doOnError(transaction::doom), transaction, false);
+        return R2dbcHandle.gated(owner, Flux.from(request).doOnError(transaction.gate()::doom), transaction, false);
     }
 
     private static Flux<Object> heldBack(Flux<Object> values, Mono<Void> release) {

@@ -35,14 +35,11 @@ public final class CheckedConnections {
      * @param scope returns an object that a transaction shares with the transactions inside it
      */
     public CheckedConnections(
-            ConnectionFactory factory, boolean checksEarly, Function<ContextView, @Nullable Object> scope) {
+            ConnectionFactory factory, Function<ContextView, @Nullable Object> scope) {
         this.leases = leasesOf(factory);
         this.isMySql = R2dbcPool.isMySql(factory);
         this.scope = scope;
         leases.use();
-        if (checksEarly) {
-            leases.checkEarly();
-        }
     }
 
     public static synchronized FencedLeases<Connection> leasesOf(ConnectionFactory factory) {

@@ -8,7 +8,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.LeasedTransaction;
-import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
@@ -59,8 +59,8 @@ final class LeasedConnection {
         return current.gate();
     }
 
-    StatementKind kindOf(String sql) {
-        return StatementKind.of(sql, isMySql);
+    UserStatement statement(@Nullable Object sql) {
+        return UserStatement.of(String.valueOf(sql), isMySql);
     }
 
     boolean isAutoCommit() {
@@ -68,24 +68,24 @@ final class LeasedConnection {
     }
 
     /** Sends a request of a statement, a batch or the connection. */
-    Flux<Object> send(Object owner, Publisher<?> request, StatementKind kind, boolean isSeries) {
+    Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement, boolean isSeries) {
         return Flux.defer(() -> {
             LeasedTransaction<Connection> transaction = current;
             Flux<Object> gated = R2dbcHandle.gated(owner, request, transaction, isSeries);
             return begun.thenMany(Flux.defer(() -> {
-                Throwable failure = transaction.failure();
+                Throwable failure = transaction.gate().failure();
                 if (failure != null || transaction.gate().isRevoked()) {
                     return failure == null ? gated : Flux.error(failure);
                 }
                 if (!isAutoCommit()) {
-                    return admitted(transaction, transaction.before(kind)).thenMany(gated);
+                    return admitted(transaction, transaction.before(statement)).thenMany(gated);
                 }
-                return switch (kind) {
+                return switch (statement.kind()) {
                     case READ, CONTROL -> gated;
                     case OUTSIDE -> admitted(transaction, transaction.compare()).thenMany(gated);
                     default -> owner instanceof Statement || owner instanceof Batch
-                            ? AutoCommitWrite.results(this, request, kind)
-                            : AutoCommitWrite.values(this, owner, request, kind);
+                            ? AutoCommitWrite.results(this, request, statement)
+                            : AutoCommitWrite.values(this, owner, request, statement);
                 };
             }));
         });
@@ -96,7 +96,7 @@ final class LeasedConnection {
         return Mono.defer(() -> {
             LeasedTransaction<Connection> transaction = current;
             return begun.then(Mono.defer(() -> {
-                Throwable failure = transaction.failure();
+                Throwable failure = transaction.gate().failure();
                 return failure == null ? admitted(transaction, transaction.ownCheck(tokens, onReal)) : Mono.error(failure);
             }));
         });
@@ -119,7 +119,7 @@ final class LeasedConnection {
             LeasedTransaction<Connection> transaction = current;
             Mono<Void> begin = admitted(transaction, inTurn(() -> isReadOnly || transaction.hasBegun()
                     ? ofDriver
-                    : transaction.begin(ofDriver, isPlain(definition), true))).cache();
+                    : transaction.begin(ofDriver, isPlain(definition)))).cache();
             begun = begin.onErrorComplete();
             return begin;
         });
@@ -171,13 +171,13 @@ final class LeasedConnection {
      *
      * @param body completes when it has subscribed to its last request
      */
-    Mono<Void> inOwnTransaction(StatementKind kind, Function<LeasedTransaction<Connection>, Mono<Void>> body) {
+    Mono<Void> inOwnTransaction(UserStatement statement, Function<LeasedTransaction<Connection>, Mono<Void>> body) {
         return admitted(current, inTurn(() -> {
             LeasedTransaction<Connection> own = chain.on(real, scope);
             autoCommitWrites.incrementAndGet();
-            return own.begin(Mono.defer(() -> Mono.from(real.beginTransaction())), true, kind != StatementKind.QUERY)
-                    .then(Mono.defer(() -> own.failure() == null ? own.before(kind).then(body.apply(own)) : Mono.empty()))
-                    .doOnError(own::doom)
+            return own.begin(Mono.defer(() -> Mono.from(real.beginTransaction())), true)
+                    .then(Mono.defer(() -> own.before(statement).then(body.apply(own))))
+                    .doOnError(own.gate()::doom)
                     .onErrorComplete()
                     .then(own.commit(commitOfDriver(), rollbackOfDriver()))
                     .doOnTerminate(() -> {

@@ -6,6 +6,7 @@ import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
 import io.reactivelock.fencing.internal.Handle;
 import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.UserStatement;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -13,18 +14,18 @@ import org.reactivestreams.Publisher;
 /** A connection, statement or batch of a {@link LeasedConnection}, which decides on each request when it is subscribed. */
 final class LeasedHandle extends Handle {
     private final LeasedConnection connection;
-    private volatile StatementKind kind;
+    private volatile UserStatement statement;
     private volatile boolean isSeries;
 
-    private LeasedHandle(Object target, LeasedConnection connection, StatementKind kind) {
+    private LeasedHandle(Object target, LeasedConnection connection, UserStatement statement) {
         super(target, connection.gate());
         this.connection = connection;
-        this.kind = kind;
+        this.statement = statement;
     }
 
     static Connection of(LeasedConnection connection) {
         return (Connection)
-                new LeasedHandle(connection.real(), connection, StatementKind.READ).proxy(R2dbcHandle.INTERFACES);
+                new LeasedHandle(connection.real(), connection, UserStatement.NONE).proxy(R2dbcHandle.INTERFACES);
     }
 
     LeasedConnection connection() {
@@ -36,10 +37,10 @@ final class LeasedHandle extends Handle {
         String name = method.getName();
         if (!(target instanceof Connection real)) {
             if (name.equals("add") && target instanceof Batch) {
-                kind = kind.and(connection.kindOf(String.valueOf(arguments[0])));
+                statement = statement.and(connection.statement(arguments[0]));
             }
             isSeries |= name.equals("add") && target instanceof Statement;
-            return lent(method.invoke(target, arguments), kind);
+            return lent(method.invoke(target, arguments), statement);
         }
         return switch (name) {
             case "beginTransaction" -> connection.begin(arguments == null ? null : (TransactionDefinition) arguments[0]);
@@ -52,16 +53,16 @@ final class LeasedHandle extends Handle {
             default -> {
                 Object value = method.invoke(R2dbcHandle.receiver(real, method, connection.gate()), arguments);
                 Object lent = lent(value, switch (name) {
-                    case "createStatement" -> connection.kindOf(String.valueOf(arguments[0]));
-                    case "copyIn" -> StatementKind.WRITE;
-                    default -> StatementKind.READ;
+                    case "createStatement" -> connection.statement(arguments[0]);
+                    case "copyIn" -> new UserStatement(StatementKind.WRITE, String.valueOf(arguments[0]));
+                    default -> UserStatement.NONE;
                 });
                 yield R2dbcHandle.fits(lent, method, arguments) ? lent : value;
             }
         };
     }
 
-    private @Nullable Object lent(@Nullable Object value, StatementKind of) {
+    private @Nullable Object lent(@Nullable Object value, UserStatement of) {
         if (value instanceof Publisher<?> request) {
             return R2dbcHandle.like(request, connection.send(target, request, of, isSeries));
         }

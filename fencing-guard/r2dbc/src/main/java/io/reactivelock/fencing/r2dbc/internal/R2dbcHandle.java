@@ -12,6 +12,7 @@ import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.sql.internal.PooledConnections;
 import java.lang.reflect.Method;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,11 @@ final class R2dbcHandle extends Handle {
                 || arguments == null
                 || !(arguments[0] instanceof Class<?> type)
                 || type.isInstance(proxy);
+    }
+
+    /** Replaces the server's complaint about an aborted transaction with the reason. */
+    Throwable explain(Throwable error) {
+        return Objects.requireNonNullElse(gate.failure(), error);
     }
 
     Gate.Request admit() {

@@ -9,11 +9,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
-import org.springframework.core.env.Environment;
 import org.springframework.data.r2dbc.repository.support.R2dbcRepositoryFactoryBean;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
@@ -41,14 +39,10 @@ public final class FencedAutoConfiguration {
         return new RefusalTranslator();
     }
 
-    /** Binds the properties manually, because a post-processor is created before property beans can be bound. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static FencedConnectionFactories fencedConnectionFactories(
-            ConfigurableListableBeanFactory beans, Environment environment) {
-        Binder binder = Binder.get(environment);
-        boolean checksEarly = binder.bind("reactive-lock.fencing.transactions", Boolean.class).orElse(false);
-        return new FencedConnectionFactories(beans, checksEarly);
+    static FencedConnectionFactories fencedConnectionFactories(ConfigurableListableBeanFactory beans) {
+        return new FencedConnectionFactories(beans);
     }
 
     /**

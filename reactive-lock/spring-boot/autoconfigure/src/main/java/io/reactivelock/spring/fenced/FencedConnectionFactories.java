@@ -32,12 +32,10 @@ final class FencedConnectionFactories extends AbstractAdvisingBeanPostProcessor 
     private static final Logger LOG = Loggers.getLogger(FencedConnectionFactories.class);
 
     private final transient ConfigurableListableBeanFactory beans;
-    private final boolean checksEarly;
     private final transient Map<Object, CheckedConnections> checked = new ConcurrentHashMap<>();
 
-    FencedConnectionFactories(ConfigurableListableBeanFactory beans, boolean checksEarly) {
+    FencedConnectionFactories(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
-        this.checksEarly = checksEarly;
         this.advisor = new StaticMethodMatcherPointcutAdvisor((MethodInterceptor) this::create) {
             @Override
             public boolean matches(Method method, Class<?> type) {
@@ -97,6 +95,6 @@ final class FencedConnectionFactories extends AbstractAdvisingBeanPostProcessor 
     /** REQUIRES_NEW and NOT_SUPPORTED share the transaction context of the transaction that they suspend. */
     private CheckedConnections connections(Object factory) {
         return checked.computeIfAbsent(factory, first -> new CheckedConnections(
-                (ConnectionFactory) factory, checksEarly, context -> context.getOrDefault(TransactionContext.class, null)));
+                (ConnectionFactory) factory, context -> context.getOrDefault(TransactionContext.class, null)));
     }
 }

@@ -1,0 +1,260 @@
+package io.reactivelock.spring.fenced;
+
+import static io.reactivelock.spring.fenced.FencedShop.PATIENCE;
+import static io.reactivelock.spring.fenced.FencedShop.get;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactories;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.recipes.MultiLock;
+import io.reactivelock.spring.fenced.PlainShop.Bank;
+import io.reactivelock.spring.fenced.PlainShop.Booking;
+import io.reactivelock.spring.fenced.PlainShop.Bookings;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.health.contributor.ReactiveHealthIndicator;
+import org.springframework.boot.health.contributor.Status;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.data.r2dbc.core.R2dbcEntityTemplate;
+import org.springframework.r2dbc.core.DatabaseClient;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/** Under a fenced lock, each write of an application is checked against all its leases. (E23) */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class ByDefaultContract {
+    private ConfigurableApplicationContext application;
+    private Bank bank;
+    private DatabaseClient client;
+    private LockClient locks;
+    private R2dbcFencingGuard guard;
+    private R2dbcFencingGuard ofNextHolder;
+    private String account = "";
+
+    /** Returns the address of an empty database or schema. */
+    abstract String newDatabase();
+
+    @BeforeAll
+    void start() {
+        String url = newDatabase();
+        application = PlainShop.start(url);
+        bank = application.getBean(Bank.class);
+        client = application.getBean(DatabaseClient.class);
+        locks = application.getBean(LockClient.class);
+        guard = application.getBean(R2dbcFencingGuard.class);
+        ofNextHolder = R2dbcFencingGuard.create(
+                ConnectionFactories.get(url), FencingGuardOptions.defaults().lockTimeout(PATIENCE.dividedBy(2)).replyTimeout(PATIENCE));
+        client.sql("CREATE TABLE booking (id SERIAL PRIMARY KEY, account VARCHAR(80))").then().block(PATIENCE);
+    }
+
+    @AfterAll
+    void stop() {
+        application.close();
+    }
+
+    @BeforeEach
+    void newAccount() {
+        account = "account:" + UUID.randomUUID();
+    }
+
+    Stream<Named<Supplier<Mono<?>>>> writers() {
+        return Stream.of(
+                Named.of("DatabaseClient", this::book),
+                Named.of("a text", () -> client.sql("INSERT INTO booking (account) VALUES ('" + account + "')").then()),
+                Named.of("a repository", () -> application.getBean(Bookings.class).save(new Booking(null, account))),
+                Named.of("a template", () -> application.getBean(R2dbcEntityTemplate.class).insert(new Booking(null, account))),
+                Named.of("jOOQ", () -> client.inConnection(this::bookWithJooq)),
+                Named.of("a coroutine", () -> new CoroutineBookings(client).book(account)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("writers")
+    void holderWrites(Supplier<Mono<?>> write) {
+        bank.inTransaction(account, write).block(PATIENCE);
+        bank.underLock(account, write).block(PATIENCE);
+
+        assertThat(stored()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @MethodSource("writers")
+    void staleTransactionRollsBack(Supplier<Mono<?>> write) {
+        assertStale(bank.inTransaction(account, () -> write.get().then(overtake(account)).then(Mono.defer(write))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("writers")
+    void staleWriteWithoutATransactionFails(Supplier<Mono<?>> write) {
+        assertStale(bank.underLock(account, () -> overtake(account).then(Mono.defer(write))));
+    }
+
+    @Test
+    void eachOfTwoLocksIsChecked() {
+        String other = account + "-2";
+        assertStale(bank.underTwoLocks(account, other, () -> book().then(overtake(account))));
+        assertStale(bank.underTwoLocks(account, other, () -> book().then(overtake(other))));
+    }
+
+    @Test
+    void innerTransactionIsChecked() {
+        assertStale(bank.inTransaction(account, () -> overtake(account).then(bank.inNewTransaction(this::book))));
+    }
+
+    @Test
+    void innerTransactionDoesNotWaitForTheFenceOfItsOuterOne() {
+        bank.inTransaction(account, () -> client.inConnection(guard::check).then(book()).then(bank.inNewTransaction(this::book)))
+                .block(PATIENCE);
+
+        assertThat(stored()).isEqualTo(2);
+    }
+
+    @Test
+    void clientInsideAGuardedWriteDoesNotWaitForIt() {
+        bank.underLock(account, () -> guard.write(transaction -> book())).block(PATIENCE);
+
+        assertThat(stored()).isOne();
+    }
+
+    @Test
+    void guardWithLockIsChecked() {
+        assertStale(guard.withLock(locks, LockRequest.of(account), lease -> overtake(account).then(book())));
+    }
+
+    @Test
+    void multiLockIsChecked() {
+        assertStale(MultiLock.of(account, account + "-2")
+                .withLocks(locks, held -> guard.advance(held.tokens()).then(overtake(account)).then(book())));
+    }
+
+    @Test
+    void leaderIsChecked() {
+        assertStale(bank.onLeader(() -> overtake(PlainShop.ELECTION).then(book()))
+                .repeatWhenEmpty(followers -> followers.delayElements(Duration.ofMillis(10))));
+    }
+
+    @Test
+    void transactionsOfOneHolderRunSideBySide() {
+        Sinks.Empty<Void> firstHasWritten = Sinks.empty();
+        Sinks.Empty<Void> secondHasCommitted = Sinks.empty();
+        Mono<?> first = bank.inNewTransaction(
+                () -> book().doOnSuccess(written -> firstHasWritten.tryEmitEmpty()).then(secondHasCommitted.asMono()));
+        Mono<?> second = firstHasWritten.asMono()
+                .then(bank.inNewTransaction(this::book))
+                .doOnSuccess(committed -> secondHasCommitted.tryEmitEmpty());
+
+        bank.underLock(account, () -> Mono.when(first, second)).block(PATIENCE);
+
+        assertThat(stored()).isEqualTo(2);
+    }
+
+    @Test
+    void staleHolderStillReads() {
+        assertThat(bank.inTransaction(account, () -> overtake(account).then(count())).block(PATIENCE)).isEqualTo(0L);
+    }
+
+    @Test
+    void staleHolderCanRecordItsFailure() {
+        bank.underLock(account, () -> overtake(account).then(book().contextWrite(R2dbcFencingGuard::unchecked)))
+                .block(PATIENCE);
+
+        assertThat(stored()).isOne();
+    }
+
+    @Test
+    void unfencedLockChecksNothing() {
+        bank.unfenced(account, () -> overtake(account).then(book())).block(PATIENCE);
+
+        assertThat(stored()).isOne();
+    }
+
+    @Test
+    void pausedHolderLosesItsRowLocksWithItsLease() {
+        book().block(PATIENCE);
+        String update = "UPDATE booking SET account = account WHERE account = '" + account + "'";
+        ConnectionPool pool = application.getBean(ConnectionPool.class);
+        // the holder's transaction outlives its lease, like that of a paused process
+        Connection paused = get(guard.withLock(
+                locks,
+                LockRequest.of(account).leaseTime(Duration.ofSeconds(2)),
+                lease -> pool.create().delayUntil(connection -> Flux.from(connection.beginTransaction())
+                        .thenMany(Flux.defer(() -> connection.createStatement(update).execute()))
+                        .concatMap(result -> result.getRowsUpdated())))
+                .retry(20));
+
+        client.sql(update).then().block(PATIENCE);
+
+        assertThatThrownBy(() -> Mono.from(paused.commitTransaction()).block(PATIENCE)).isNotNull();
+        Mono.from(paused.close()).block(PATIENCE);
+    }
+
+    @Test
+    void poolKeepsItsTypeMetersAndHealth() {
+        ConnectionPool pool = application.getBean(ConnectionPool.class);
+        Connection borrowed = get(pool.create());
+        try {
+            assertThat(borrowed.getClass().getName()).as("a connection without a lease").startsWith("io.r2dbc.pool.");
+            assertThat(pool.getMetrics().orElseThrow().acquiredSize()).isPositive();
+            assertThat(application.getBean(MeterRegistry.class).get("r2dbc.pool.acquired").gauge().value()).isPositive();
+        } finally {
+            Mono.from(borrowed.close()).block(PATIENCE);
+        }
+        ReactiveHealthIndicator health = application.getBean("r2dbcHealthContributor", ReactiveHealthIndicator.class);
+        assertThat(get(health.health()).getStatus()).isEqualTo(Status.UP);
+    }
+
+    private void assertStale(Mono<?> call) {
+        assertThatThrownBy(() -> call.block(PATIENCE)).isInstanceOf(StaleTokenException.class);
+        assertThat(stored()).isZero();
+    }
+
+    /** Another process advances the fence, while the subscriber still believes in its lease. */
+    private Mono<Void> overtake(String name) {
+        return Mono.deferContextual(context -> {
+            long token = Lease.current(context, name).orElseThrow().token().value();
+            return ofNextHolder.advance(name, new FencingToken(token + 1, new Holder(1, 1)));
+        });
+    }
+
+    private Mono<Void> book() {
+        return client.sql("INSERT INTO booking (account) VALUES (:account)").bind("account", account).then();
+    }
+
+    private Mono<Integer> bookWithJooq(Connection connection) {
+        SQLDialect dialect = connection.getMetadata().getDatabaseProductName().contains("Postgre") ? SQLDialect.POSTGRES : SQLDialect.MARIADB;
+        return Mono.from(DSL.using(connection, dialect)
+                .insertInto(DSL.table("booking"), DSL.field("account", String.class))
+                .values(account));
+    }
+
+    private Mono<Long> count() {
+        return client.sql("SELECT count(*) FROM booking WHERE account = :account").bind("account", account).mapValue(Long.class).one();
+    }
+
+    private long stored() {
+        return get(count());
+    }
+}

@@ -1,0 +1,15 @@
+package io.reactivelock.spring.fenced;
+
+import io.r2dbc.spi.ConnectionFactories;
+import io.reactivelock.testservers.PostgresServer;
+import org.springframework.r2dbc.core.DatabaseClient;
+
+class ByDefaultTest extends ByDefaultContract {
+    @Override
+    String newDatabase() {
+        String url = PostgresServer.shared().r2dbcUrl();
+        String schema = "plain_" + FencedShop.sku().replace("-", "");
+        DatabaseClient.create(ConnectionFactories.get(url)).sql("CREATE SCHEMA " + schema).then().block(FencedShop.PATIENCE);
+        return url + (url.contains("?") ? "&" : "?") + "schema=" + schema;
+    }
+}
