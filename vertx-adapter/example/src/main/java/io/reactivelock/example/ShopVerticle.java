@@ -1,5 +1,6 @@
 package io.reactivelock.example;
 
+import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.pgguard.VertxFencingGuard;
 import io.reactivelock.redis.RedisLockBackend;
@@ -94,7 +95,8 @@ final class ShopVerticle extends VerticleBase {
 
     private static void refuse(RoutingContext context) {
         Refusal refusal = Refusal.of(context.failure());
-        if (refusal.status() == 503) {
+        // after a lost lease, the purchase may have committed, and a retry would repeat it
+        if (refusal.status() == 503 && !(context.failure() instanceof LeaseLostException)) {
             context.response().putHeader("Retry-After", "1");
         }
         context.response().setStatusCode(refusal.status());

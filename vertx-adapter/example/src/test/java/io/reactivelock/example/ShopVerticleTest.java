@@ -182,7 +182,7 @@ class ShopVerticleTest {
         HttpResponse<String> refused = stuck.join();
 
         assertThat(refused.statusCode()).as(refused.body()).isEqualTo(503);
-        assertThat(refused.headers().firstValue("Retry-After")).contains("1");
+        assertThat(refused.headers().firstValue("Retry-After")).isEmpty();
         other.query("ROLLBACK").execute().await();
         other.close().await();
     }

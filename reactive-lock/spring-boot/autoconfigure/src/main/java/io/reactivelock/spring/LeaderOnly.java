@@ -20,8 +20,8 @@ import java.lang.annotation.Target;
  * }</pre>
  *
  * <p>The method must return a {@code Mono}, a {@code Flux} or another deferred reactive type, or be a suspending
- * function. Leadership is checked on subscription. The leader's lease is in the Reactor Context, where a guard finds
- * its fencing token. If the leadership is lost, the work is cancelled and fails with
+ * function. Leadership is checked on subscription. The leader's lease is in the Reactor Context, and each term
+ * starts with an advance of the application's guards, so that its writes are fenced. If the leadership is lost, the work is cancelled and fails with
  * {@link io.reactivelock.LeaseLostException}. Requires {@code reactive-lock-recipes}.
  */
 @Target(ElementType.METHOD)

@@ -117,7 +117,8 @@ public @interface Locked {
     String holdAtLeast() default "";
 
     /**
-     * Controls whether a guard advances the fence to the lease's token before the method is called.
+     * Controls whether a guard advances the fence to the lease's token before the method is called. Each write
+     * through the application's {@code ConnectionFactory} is then checked against that token.
      *
      * @return the fencing mode; by default, the method is fenced if the application uses a {@code FencingGuard}
      */

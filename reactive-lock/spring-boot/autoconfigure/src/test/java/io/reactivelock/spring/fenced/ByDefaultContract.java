@@ -67,7 +67,7 @@ abstract class ByDefaultContract {
         locks = application.getBean(LockClient.class);
         guard = application.getBean(R2dbcFencingGuard.class);
         ofNextHolder = R2dbcFencingGuard.create(
-                ConnectionFactories.get(url), FencingGuardOptions.defaults().lockTimeout(PATIENCE.dividedBy(2)).replyTimeout(PATIENCE));
+                ConnectionFactories.get(url), FencingGuardOptions.defaults().replyTimeout(PATIENCE).lockTimeout(PATIENCE.dividedBy(2)));
         client.sql("CREATE TABLE booking (id SERIAL PRIMARY KEY, account VARCHAR(80))").then().block(PATIENCE);
     }
 

@@ -41,7 +41,6 @@ class ReadmeSnippetTest {
     /** What a reader has: imports, an entity, an application. */
     private static final String AROUND = """
         package readme;
-        import io.reactivelock.spring.Fenced;
         import io.reactivelock.spring.Locked;
         import org.springframework.boot.autoconfigure.SpringBootApplication;
         import org.springframework.data.annotation.Id;
