@@ -16,6 +16,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -29,6 +30,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /** A Spring application that writes through its {@code DatabaseClient}, and asks for no check. */
 final class SpringTarget implements Target {
@@ -81,13 +83,13 @@ final class SpringTarget implements Target {
         }
 
         @Locked("#{#name}")
-        @Transactional
+        @Transactional(rollbackFor = Exception.class)
         public Mono<Void> transactional(String name, Supplier<Mono<Void>> work) {
             return work.get();
         }
 
-        @Transactional(propagation = Propagation.REQUIRES_NEW)
-        public Mono<Void> inner(Supplier<Mono<Void>> work) {
+        @Transactional(propagation = Propagation.REQUIRES_NEW, rollbackFor = Exception.class)
+        public Mono<Void> inNewTransaction(Supplier<Mono<Void>> work) {
             return work.get();
         }
     }
@@ -104,7 +106,15 @@ final class SpringTarget implements Target {
         return Map.of(
                 "auto-commit", (name, work) -> service.locked(name, () -> work.apply(client)),
                 "@Transactional", (name, work) -> service.transactional(name, () -> work.apply(client)),
-                "REQUIRES_NEW", (name, work) -> service.transactional(name, () -> service.inner(() -> work.apply(client))));
+                "REQUIRES_NEW", (name, work) -> service.locked(name, () -> nested(service, work.apply(client))));
+    }
+
+    /** Turns a cancel into an error. Spring would end both transactions at once, and can lose a connection then. */
+    private static Mono<Void> nested(Service service, Mono<Void> work) {
+        Sinks.Empty<Void> cancel = Sinks.empty();
+        return service.inNewTransaction(() -> service.inNewTransaction(() -> cancel.asMono().or(work)))
+                .cache()
+                .doOnCancel(() -> cancel.tryEmitError(new CancellationException()));
     }
 
     @Override
