@@ -1,6 +1,7 @@
 package io.reactivelock.generated.programs;
 
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Wrapped;
 import io.reactivelock.Lease;
 import java.util.function.Function;
 import org.springframework.r2dbc.core.DatabaseClient;
@@ -38,7 +39,15 @@ record SpringStatements(DatabaseClient client, boolean sendsWithoutContext) impl
 
     private <T> Mono<T> send(Function<Connection, Mono<T>> request) {
         return Mono.deferContextual(context -> sendsWithoutContext || Lease.current(context).isPresent()
-                ? client.inConnection(request)
+                ? client.inConnection(connection -> returning(connection, request))
                 : Mono.error(new IllegalStateException("the step has dropped the Context")));
+    }
+
+    /** Spring itself never returns a connection that it has borrowed in the Context of an ended transaction. */
+    private static <T> Mono<T> returning(Connection lent, Function<Connection, Mono<T>> request) {
+        Connection borrowed = (Connection) ((Wrapped<?>) lent).unwrap();
+        return lent.isAutoCommit()
+                ? Mono.usingWhen(Mono.just(lent), request, done -> borrowed.close())
+                : request.apply(lent);
     }
 }
