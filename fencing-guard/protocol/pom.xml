@@ -28,5 +28,10 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-sql</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

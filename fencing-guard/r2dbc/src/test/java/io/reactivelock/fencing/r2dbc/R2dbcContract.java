@@ -2,7 +2,14 @@ package io.reactivelock.fencing.r2dbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
+import io.reactivelock.Lease;
+import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.util.Objects;
+import java.util.function.Function;
+import org.junit.jupiter.params.provider.ValueSource;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -31,6 +38,30 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
 
     protected R2dbcContract(GuardPair<D> pair) {
         super(pair);
+    }
+
+    /** Counts an application's write under a lease. Without the lease, its transaction has three round trips. */
+    final void assertLeasedRoundTrips(boolean isEnforced, int limit) {
+        D own = empty();
+        own.execute("CREATE TABLE leased (name varchar(80))");
+        TcpProxy proxy = proxy();
+        R2dbcSubject distant = (R2dbcSubject) opened(own, proxy.host(), proxy.port(), 1, Map.of());
+        CheckedConnections checked = new CheckedConnections(distant.pool(), context -> null);
+        await(distant.createSchema().then(isEnforced ? distant.guard().enforce("leased", "name") : Mono.empty()));
+        LockClient locks = LockClient.create(InMemoryLockBackend.create());
+        Lease lease = Objects.requireNonNull(await(locks.acquire(LockRequest.of(resource).leaseTime(Duration.ofHours(1)))));
+        await(distant.advance(resource, lease.token()));
+        Function<Connection, Mono<Void>> insert = connection -> Database.run(connection, "INSERT INTO leased VALUES ('" + resource + "')");
+        Function<Connection, Mono<Void>> transaction = connection -> Mono.from(connection.beginTransaction())
+                .then(Mono.defer(() -> insert.apply(connection)))
+                .then(Mono.from(connection.commitTransaction()));
+
+        for (Function<Connection, Mono<Void>> work : List.of(transaction, insert)) {
+            Mono<Void> call = Mono.usingWhen(checked.create(distant.pool().create()), work, Connection::close)
+                    .contextWrite(Context.of(Lease.class, lease));
+            assertThat(new RoundTrips(proxy).fewest(limit, () -> call)).isEqualTo(limit);
+        }
+        await(locks.close());
     }
 
     @Test
@@ -216,6 +247,12 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
             super(pair);
         }
 
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void leasedTransactionTakesNoFurtherRoundTrip(boolean isEnforced) { // E23
+            assertLeasedRoundTrips(isEnforced, 3);
+        }
+
         @Override
         Mono<?> sleepsWithoutInterruption(GuardSession session) {
             return session.run(database.sleep(0.2));
@@ -273,6 +310,11 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
     public abstract static class OnMySql extends R2dbcContract<MySqlGuardDatabase> {
         protected OnMySql(GuardPair<MySqlGuardDatabase> pair) {
             super(pair);
+        }
+
+        @Test
+        void leasedTransactionTakesOneFurtherRoundTrip() { // E23
+            assertLeasedRoundTrips(false, 4);
         }
 
         @Override

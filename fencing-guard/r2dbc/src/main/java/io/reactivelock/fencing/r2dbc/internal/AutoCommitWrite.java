@@ -41,10 +41,14 @@ final class AutoCommitWrite extends Handle {
         private final LeasedTransaction<Connection> transaction;
         private volatile Sinks.Empty<Void> last = Sinks.empty();
 
+        /** Ends a series of bindings, because r2dbc-postgresql waits for each result to be read to its end. */
+        private final Sinks.One<Boolean> stop;
+
         /** The release of the latest result that has a reader. The reader of the last result gets the error. */
         private volatile Sinks.@Nullable Empty<Void> read;
 
-        Execution(LeasedConnection connection, UserStatement statement, LeasedTransaction<Connection> transaction) {
+        Execution(LeasedConnection connection, UserStatement statement, LeasedTransaction<Connection> transaction, Sinks.One<Boolean> stop) {
+            this.stop = stop;
             this.connection = connection;
             this.statement = statement;
             this.transaction = transaction;
@@ -64,16 +68,19 @@ final class AutoCommitWrite extends Handle {
     }
 
     /** Runs a statement or a batch, and completes after the commit. */
-    static Flux<Object> results(LeasedConnection connection, Publisher<?> request, UserStatement statement) {
+    static Flux<Object> results(LeasedConnection connection, Object owner, Publisher<?> request, UserStatement statement, boolean isSeries) {
         return Flux.create(sink -> {
             AtomicReference<@Nullable Execution> started = new AtomicReference<>();
+            Sinks.One<Boolean> stop = Sinks.one();
+            sink.onCancel(() -> stop.tryEmitValue(true));
             connection
                     .inOwnTransaction(statement, transaction -> Mono.defer(() -> {
-                        Execution execution = new Execution(connection, statement, transaction);
+                        Execution execution = new Execution(connection, statement, transaction, stop);
+                        Flux<?> results = isSeries ? R2dbcHandle.gated(owner, request, transaction, true).takeUntilOther(stop.asMono()) : Flux.from(request);
                         started.set(execution);
                         return sink.isCancelled()
                                 ? Mono.empty()
-                                : Flux.from(request).doOnNext(result -> execution.emit(result, sink)).then();
+                                : results.doOnNext(result -> execution.emit(result, sink)).then();
                     }))
                     .onErrorStop()
                     .subscribe(null, e -> end(started.get(), e, sink), () -> end(started.get(), null, sink), Context.of(sink.contextView()));
@@ -125,7 +132,9 @@ final class AutoCommitWrite extends Handle {
                 return release.asMono().thenMany(values(execution.connection, target, request, execution.statement));
             }
             execution.read = release;
-            return heldBack(gated(target, request, execution.transaction), release.asMono());
+            Runnable stop = () -> execution.stop.tryEmitValue(true);
+            Flux<Object> values = gated(target, request, execution.transaction).doOnError(e -> stop.run()).doOnCancel(stop);
+            return heldBack(values, release.asMono());
         }));
     }
 

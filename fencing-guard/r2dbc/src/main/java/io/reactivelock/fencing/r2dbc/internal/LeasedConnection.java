@@ -84,7 +84,7 @@ final class LeasedConnection {
                     case READ, CONTROL -> gated;
                     case OUTSIDE -> admitted(transaction, transaction.compare()).thenMany(gated);
                     default -> owner instanceof Statement || owner instanceof Batch
-                            ? AutoCommitWrite.results(this, request, statement)
+                            ? AutoCommitWrite.results(this, owner, request, statement, isSeries)
                             : AutoCommitWrite.values(this, owner, request, statement);
                 };
             }));

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.health.contributor.ReactiveHealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.dao.DataAccessException;
 import org.springframework.data.r2dbc.core.R2dbcEntityTemplate;
 import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Flux;
@@ -169,6 +170,18 @@ abstract class ByDefaultContract {
         bank.underLock(account, () -> Mono.when(first, second)).block(PATIENCE);
 
         assertThat(stored()).isEqualTo(2);
+    }
+
+    @Test
+    void failedSeriesOfBindingsEndsWithItsError() {
+        String insert = "INSERT INTO booking (account) VALUES (" + (this instanceof ByDefaultTest ? "$1" : "?") + ")";
+        Mono<Void> series = client.inConnection(connection -> Flux.from(connection.createStatement(insert)
+                        .bind(0, "too long ".repeat(20)).add().bind(0, account).execute())
+                .concatMap(result -> result.getRowsUpdated())
+                .then());
+
+        assertThatThrownBy(() -> bank.underLock(account, () -> series).block(PATIENCE)).isInstanceOf(DataAccessException.class);
+        assertThat(stored()).isZero();
     }
 
     @Test
