@@ -144,7 +144,8 @@ class GeneratedProgramsTest {
         @MethodSource("pairs")
         void findsALateWriteWithoutTheHandle(Pair pair) throws SQLException {
             try (Database database = Database.create(pair);
-                    Director director = new Director(database, this::control, target -> Map.of("control", target.withoutHandle()))) {
+                    Director director = new Director(
+                            database, this::control, target -> Map.of("control", target.withoutHandle()))) {
                 Stream<Set<Fault>> faults = Seeds.fixed(100_000)
                         .of(pair)
                         .mapToObj(director::program)

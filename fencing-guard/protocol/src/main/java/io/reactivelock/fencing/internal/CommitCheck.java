@@ -15,7 +15,8 @@ interface CommitCheck {
      *
      * @param holder another session of the lease that keeps the fence locked, so that this one must not wait for it
      */
-    record Claim(String resource, FencingToken token, @Nullable SqlSession<?> holder) {}
+    record Claim(
+            String resource, FencingToken token, @Nullable SqlSession<?> holder) {}
 
     /** Returns the query for the names of the enforced tables. */
     Sql enforcedTables();

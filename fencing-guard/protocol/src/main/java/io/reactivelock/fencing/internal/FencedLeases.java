@@ -51,7 +51,8 @@ public final class FencedLeases<C> {
      *
      * @param scope an object that it shares with the transactions inside it, or null
      */
-    record Holding(Gate gate, SqlSession<?> session, @Nullable Object scope) {}
+    record Holding(
+            Gate gate, SqlSession<?> session, @Nullable Object scope) {}
 
     /** Starts the records, for an application whose connections check them. */
     public void use() {
@@ -101,7 +102,9 @@ public final class FencedLeases<C> {
         if (chain != null) {
             chain.leases.keySet().removeIf(token -> name(token).equals(checked));
         }
-        return chain == null || chain.leases.isEmpty() ? Mono.empty() : chain.on(connection, null).checkOthers();
+        return chain == null || chain.leases.isEmpty()
+                ? Mono.empty()
+                : chain.on(connection, null).checkOthers();
     }
 
     static String name(FencingToken token) {
@@ -125,7 +128,8 @@ public final class FencedLeases<C> {
 
     private static Predicate<String> naming(List<String> tables) {
         String words = tables.stream().distinct().map(Pattern::quote).collect(Collectors.joining("|"));
-        return Pattern.compile("(?i)(?<!\\w)(?:" + words + ")(?!\\w)|^\\s*+(?:call|do)\\b").asPredicate();
+        return Pattern.compile("(?i)(?<!\\w)(?:" + words + ")(?!\\w)|^\\s*+(?:call|do)\\b")
+                .asPredicate();
     }
 
     /** The fenced leases around one borrower of a connection. */

@@ -36,10 +36,12 @@ record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) 
     /** Returns a limit that only a paused holder meets, for a transaction that may last as long as its leases. */
     static KeepAlive whileValid(ContextView context, Collection<FencingToken> tokens) {
         Supplier<Duration> first = Objects.requireNonNull(first(Leases.IN_CONTEXT, context, tokens));
-        return new KeepAlive(new HolderSilence(HolderSilence.of(first.get(), UNLIMITED).limit(), Long.MAX_VALUE), first);
+        return new KeepAlive(
+                new HolderSilence(HolderSilence.of(first.get(), UNLIMITED).limit(), Long.MAX_VALUE), first);
     }
 
-    private static @Nullable Supplier<Duration> first(Leases leases, ContextView context, Collection<FencingToken> tokens) {
+    private static @Nullable Supplier<Duration> first(
+            Leases leases, ContextView context, Collection<FencingToken> tokens) {
         Supplier<Duration> first = null;
         for (FencingToken token : tokens) {
             Supplier<Duration> lease = leases.remaining(context, token);

@@ -125,13 +125,16 @@ public final class LeasedTransaction<C> {
     public Mono<Void> before(UserStatement statement) {
         StatementKind kind = statement.kind();
         mayHaveWritten |= kind != StatementKind.READ && kind != StatementKind.CONTROL;
-        Mono<Void> unlessDoomed = Mono.defer(() -> Mono.justOrEmpty(gate.failure()).flatMap(Mono::error));
+        Mono<Void> unlessDoomed =
+                Mono.defer(() -> Mono.justOrEmpty(gate.failure()).flatMap(Mono::error));
         return switch (kind) {
             case READ, QUERY, OUTSIDE -> Mono.empty();
             case CONTROL -> mayHaveWritten ? checkOthers() : Mono.empty();
-            case WRITE -> chain.all
-                    .mayWriteEnforcedTable(statement.sql().toString(), link, statements.enforcedTables())
-                    .flatMap(isEnforced -> isEnforced ? statements.ahead(early(false)).then(unlessDoomed) : Mono.empty());
+            case WRITE ->
+                chain.all
+                        .mayWriteEnforcedTable(statement.sql().toString(), link, statements.enforcedTables())
+                        .flatMap(isEnforced ->
+                                isEnforced ? statements.ahead(early(false)).then(unlessDoomed) : Mono.empty());
             // on PostgreSQL, the check of the commit would skip a transaction that is yet to write
             case COMMITTING -> early(true).then(unlessDoomed).then(checkOthers());
         };
@@ -210,7 +213,9 @@ public final class LeasedTransaction<C> {
             List<Gate.Request> borrowed = new ArrayList<>();
             chain.leases.forEach((token, fenced) -> {
                 FencedLeases.Holding other = fenced.holding;
-                Gate.Request request = other == null || other.gate() == gate ? null : other.gate().tryAdmit();
+                Gate.Request request = other == null || other.gate() == gate
+                        ? null
+                        : other.gate().tryAdmit();
                 if (request != null) {
                     borrowed.add(request);
                 }
@@ -226,7 +231,8 @@ public final class LeasedTransaction<C> {
         FencingToken own = claim.token();
         FencingToken highest = OperatorCalls.token(reply).orElse(null);
         if (highest == null || highest.value() < own.value()) {
-            String message = "resource '" + excerpt(claim.resource()) + "' has lost its advance to token " + own.value();
+            String message =
+                    "resource '" + excerpt(claim.resource()) + "' has lost its advance to token " + own.value();
             throw new FencingGuardException(Kind.PERMANENT, message + ": acquire the lock again", null);
         }
         if (highest.value() > own.value() || !highest.holder().equals(own.holder())) {
@@ -236,6 +242,9 @@ public final class LeasedTransaction<C> {
 
     /** Gives the guard's statements the leases of the borrower, and reports each error once to the observer. */
     private Mono<Void> own(Mono<Void> step) {
-        return step.onErrorResume(error -> error != gate.failure(), error -> chain.guard().observed(Mono.error(error))).onErrorStop().contextWrite(ofSubscriber -> chain.context);
+        return step.onErrorResume(
+                        error -> error != gate.failure(), error -> chain.guard().observed(Mono.error(error)))
+                .onErrorStop()
+                .contextWrite(ofSubscriber -> chain.context);
     }
 }

@@ -73,17 +73,20 @@ final class MySqlCommitCheck implements CommitCheck {
     /** A savepoint exists only in the checked transaction, so the commit can tell that one from a later one. */
     @Override
     public Mono<Void> beforeOwnCheck() {
-        return isOpened && !hasSavepoint ? send(SAVEPOINT).doOnSuccess(set -> hasSavepoint = true).then() : Mono.empty();
+        return isOpened && !hasSavepoint
+                ? send(SAVEPOINT).doOnSuccess(set -> hasSavepoint = true).then()
+                : Mono.empty();
     }
 
     /** Only locks the fences, so that the holder's transactions do not conflict. A cluster needs the check's write. */
     @Override
     public Mono<Void> check(List<Claim> claims) {
-        return fences.isInCluster(link, what).flatMap(isInCluster -> Flux.fromIterable(claims)
-                .concatMap(claim -> isInCluster && claim.holder() == null
-                        ? fences.check(link, claim.resource(), claim.token())
-                        : compare(claim))
-                .then());
+        return fences.isInCluster(link, what)
+                .flatMap(isInCluster -> Flux.fromIterable(claims)
+                        .concatMap(claim -> isInCluster && claim.holder() == null
+                                ? fences.check(link, claim.resource(), claim.token())
+                                : compare(claim))
+                        .then());
     }
 
     /** A skipped row is locked by the holder's other session, if that session is still alive. */
@@ -103,7 +106,9 @@ final class MySqlCommitCheck implements CommitCheck {
 
     @Override
     public Mono<Void> commit(List<Claim> claims, Mono<Void> ofDriver) {
-        return (hasSavepoint ? send("RELEASE " + SAVEPOINT).onErrorMap(errors::isMissingSavepoint, this::ended) : Mono.empty())
+        return (hasSavepoint
+                        ? send("RELEASE " + SAVEPOINT).onErrorMap(errors::isMissingSavepoint, this::ended)
+                        : Mono.empty())
                 .then(claims.isEmpty() ? Mono.empty() : check(claims))
                 .then(skipsDriver ? Mono.empty() : ofDriver)
                 .then(reset());

@@ -47,7 +47,8 @@ public final class SqlGuard<C> {
     }
 
     public Mono<Void> enforce(String table, String resource) {
-        return observed(fences.enforce(table, resource)).doOnSuccess(done -> transactions.fenced().forgetEnforcedTables());
+        return observed(fences.enforce(table, resource))
+                .doOnSuccess(done -> transactions.fenced().forgetEnforcedTables());
     }
 
     public Mono<Void> lift(String table) {
@@ -66,7 +67,8 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
         Fences.Call<Void> call = fences.advance(tokens, () -> progress().andThen(this::fenced));
-        return observed(NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
+        return observed(
+                NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
     }
 
     public Mono<Void> advance(RowFence rows, String key, FencingToken token) {

@@ -21,12 +21,13 @@ public enum StatementKind {
     private static final int FLAGS = Pattern.CASE_INSENSITIVE | Pattern.DOTALL;
 
     /** Stops at a comment that MySQL executes, or that PostgreSQL could nest. */
-    private static final Pattern VERB =
-            Pattern.compile("(?:[\\s(]++|--[^\\n\\r]*+|/\\*(?!M?!)(?:[^*/]++|\\*(?!/)|/(?!\\*))*+\\*/)*+([a-z]++)", FLAGS);
+    private static final Pattern VERB = Pattern.compile(
+            "(?:[\\s(]++|--[^\\n\\r]*+|/\\*(?!M?!)(?:[^*/]++|\\*(?!/)|/(?!\\*))*+\\*/)*+([a-z]++)", FLAGS);
 
     private static final Pattern SEVERAL = Pattern.compile(";[\\s;]*+[^\\s;]");
     private static final Pattern COMMIT = Pattern.compile("\\bcommit\\b|;\\s*+end\\b", FLAGS);
-    private static final Pattern CHANGE = Pattern.compile("\\b(?:insert|update|delete|merge|into)\\b(?<!for update)", FLAGS);
+    private static final Pattern CHANGE =
+            Pattern.compile("\\b(?:insert|update|delete|merge|into)\\b(?<!for update)", FLAGS);
     private static final Pattern ROW_LOCK = Pattern.compile("\\b(?:update|share)\\b", FLAGS);
 
     /** A parenthesis after anything but a keyword, an operator or a well-known function. */

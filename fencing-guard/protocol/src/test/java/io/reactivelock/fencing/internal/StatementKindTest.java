@@ -33,6 +33,7 @@ class StatementKindTest {
     @Test
     void readsAHugeStatement() {
         String padding = "/* a */ ".repeat(200_000);
-        assertThat(StatementKind.of(padding + "SELECT " + "a".repeat(1_000_000), false)).isEqualTo(StatementKind.READ);
+        assertThat(StatementKind.of(padding + "SELECT " + "a".repeat(1_000_000), false))
+                .isEqualTo(StatementKind.READ);
     }
 }

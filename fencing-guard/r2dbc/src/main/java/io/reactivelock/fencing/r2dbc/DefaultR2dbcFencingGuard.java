@@ -121,7 +121,8 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
 
     @Override
     public Mono<Void> check(Connection connection, String resource, FencingToken token) {
-        return CheckedConnections.check(connection, Collections.singleton(token), on -> guard.check(on, resource, token));
+        return CheckedConnections.check(
+                connection, Collections.singleton(token), on -> guard.check(on, resource, token));
     }
 
     @Override

@@ -4,29 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
-import io.reactivelock.Lease;
-import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
-import io.reactivelock.testkit.InMemoryLockBackend;
-import java.util.Objects;
-import java.util.function.Function;
-import org.junit.jupiter.params.provider.ValueSource;
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.r2dbc.R2dbcSubject.R2dbcSession;
+import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -49,9 +49,11 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         CheckedConnections checked = new CheckedConnections(distant.pool(), context -> null);
         await(distant.createSchema().then(isEnforced ? distant.guard().enforce("leased", "name") : Mono.empty()));
         LockClient locks = LockClient.create(InMemoryLockBackend.create());
-        Lease lease = Objects.requireNonNull(await(locks.acquire(LockRequest.of(resource).leaseTime(Duration.ofHours(1)))));
+        Lease lease = Objects.requireNonNull(
+                await(locks.acquire(LockRequest.of(resource).leaseTime(Duration.ofHours(1)))));
         await(distant.advance(resource, lease.token()));
-        Function<Connection, Mono<Void>> insert = connection -> Database.run(connection, "INSERT INTO leased VALUES ('" + resource + "')");
+        Function<Connection, Mono<Void>> insert =
+                connection -> Database.run(connection, "INSERT INTO leased VALUES ('" + resource + "')");
         Function<Connection, Mono<Void>> transaction = connection -> Mono.from(connection.beginTransaction())
                 .then(Mono.defer(() -> insert.apply(connection)))
                 .then(Mono.from(connection.commitTransaction()));

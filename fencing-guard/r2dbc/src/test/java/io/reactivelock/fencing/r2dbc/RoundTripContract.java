@@ -27,7 +27,11 @@ public abstract class RoundTripContract<D extends GuardDatabase> extends GuardCo
         String update = "UPDATE balance SET amount = amount + 1 WHERE resource = $1";
         OnceSubject once = distant.once(resource);
 
-        assertThat(new RoundTrips(proxy).fewest(2, () -> borrowing(distant, session -> insert(session).then(insert(session)))))
+        assertThat(new RoundTrips(proxy)
+                        .fewest(
+                                2,
+                                () -> borrowing(
+                                        distant, session -> insert(session).then(insert(session)))))
                 .describedAs("the control")
                 .isGreaterThanOrEqualTo(2);
         assertAtMost("advance", limits.advance(), () -> distant.advance(resource, first));

@@ -30,8 +30,9 @@ public final class MySqlTriggers {
     private static final String PREFIX = "fencing_guard_enforce_";
 
     /** Replies with the table of each of the guard's triggers that the user may see in the session's database. */
-    public static final String TABLES = "SELECT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
-            + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'";
+    public static final String TABLES =
+            "SELECT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
+                    + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'";
 
     private static final Map<String, List<String>> ROWS_OF_EVENT =
             Map.of("INSERT", List.of("NEW"), "UPDATE", List.of("OLD", "NEW"), "DELETE", List.of("OLD"));

@@ -47,7 +47,11 @@ final class AutoCommitWrite extends Handle {
         /** The release of the latest result that has a reader. The reader of the last result gets the error. */
         private volatile Sinks.@Nullable Empty<Void> read;
 
-        Execution(LeasedConnection connection, UserStatement statement, LeasedTransaction<Connection> transaction, Sinks.One<Boolean> stop) {
+        Execution(
+                LeasedConnection connection,
+                UserStatement statement,
+                LeasedTransaction<Connection> transaction,
+                Sinks.One<Boolean> stop) {
             this.stop = stop;
             this.connection = connection;
             this.statement = statement;
@@ -68,22 +72,37 @@ final class AutoCommitWrite extends Handle {
     }
 
     /** Runs a statement or a batch, and completes after the commit. */
-    static Flux<Object> results(LeasedConnection connection, Object owner, Publisher<?> request, UserStatement statement, boolean isSeries) {
+    static Flux<Object> results(
+            LeasedConnection connection,
+            Object owner,
+            Publisher<?> request,
+            UserStatement statement,
+            boolean isSeries) {
         return Flux.create(sink -> {
             AtomicReference<@Nullable Execution> started = new AtomicReference<>();
             Sinks.One<Boolean> stop = Sinks.one();
             sink.onCancel(() -> stop.tryEmitValue(true));
             connection
-                    .inOwnTransaction(statement, transaction -> Mono.defer(() -> {
-                        Execution execution = new Execution(connection, statement, transaction, stop);
-                        Flux<?> results = isSeries ? R2dbcHandle.gated(owner, request, transaction, true).takeUntilOther(stop.asMono()) : Flux.from(request);
-                        started.set(execution);
-                        return sink.isCancelled()
-                                ? Mono.empty()
-                                : results.doOnNext(result -> execution.emit(result, sink)).then();
-                    }))
+                    .inOwnTransaction(
+                            statement,
+                            transaction -> Mono.defer(() -> {
+                                Execution execution = new Execution(connection, statement, transaction, stop);
+                                Flux<?> results = isSeries
+                                        ? R2dbcHandle.gated(owner, request, transaction, true)
+                                                .takeUntilOther(stop.asMono())
+                                        : Flux.from(request);
+                                started.set(execution);
+                                return sink.isCancelled()
+                                        ? Mono.empty()
+                                        : results.doOnNext(result -> execution.emit(result, sink))
+                                                .then();
+                            }))
                     .onErrorStop()
-                    .subscribe(null, e -> end(started.get(), e, sink), () -> end(started.get(), null, sink), Context.of(sink.contextView()));
+                    .subscribe(
+                            null,
+                            e -> end(started.get(), e, sink),
+                            () -> end(started.get(), null, sink),
+                            Context.of(sink.contextView()));
         });
     }
 
@@ -104,12 +123,16 @@ final class AutoCommitWrite extends Handle {
     }
 
     /** Runs a request that emits values, such as a COPY, or a result that is read after its execution has ended. */
-    static Flux<Object> values(LeasedConnection connection, Object owner, Publisher<?> request, UserStatement statement) {
+    static Flux<Object> values(
+            LeasedConnection connection, Object owner, Publisher<?> request, UserStatement statement) {
         return Flux.defer(() -> {
             Sinks.One<LeasedTransaction<Connection>> begun = Sinks.one();
             Sinks.Empty<Void> read = Sinks.empty();
             Mono<Void> committed = connection
-                    .inOwnTransaction(statement, transaction -> Mono.fromRunnable(() -> begun.tryEmitValue(transaction)).then(read.asMono()))
+                    .inOwnTransaction(
+                            statement,
+                            transaction -> Mono.fromRunnable(() -> begun.tryEmitValue(transaction))
+                                    .then(read.asMono()))
                     .cache();
             Flux<Object> values = Mono.firstWithSignal(begun.asMono(), committed.then(Mono.empty()))
                     .flatMapMany(transaction -> gated(owner, request, transaction));
@@ -133,7 +156,9 @@ final class AutoCommitWrite extends Handle {
             }
             execution.read = release;
             Runnable stop = () -> execution.stop.tryEmitValue(true);
-            Flux<Object> values = gated(target, request, execution.transaction).doOnError(e -> stop.run()).doOnCancel(stop);
+            Flux<Object> values = gated(target, request, execution.transaction)
+                    .doOnError(e -> stop.run())
+                    .doOnCancel(stop);
             return heldBack(values, release.asMono());
         }));
     }

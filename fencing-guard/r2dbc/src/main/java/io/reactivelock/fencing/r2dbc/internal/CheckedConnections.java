@@ -34,8 +34,7 @@ public final class CheckedConnections {
     /**
      * @param scope returns an object that a transaction shares with the transactions inside it
      */
-    public CheckedConnections(
-            ConnectionFactory factory, Function<ContextView, @Nullable Object> scope) {
+    public CheckedConnections(ConnectionFactory factory, Function<ContextView, @Nullable Object> scope) {
         this.leases = leasesOf(factory);
         this.isMySql = R2dbcPool.isMySql(factory);
         this.scope = scope;
@@ -63,7 +62,8 @@ public final class CheckedConnections {
                             .contextWrite(Lender::exempt) // a factory below a pool must not check the same connection
                             .map(connection -> leased(connection) != null
                                     ? connection
-                                    : LeasedHandle.of(new LeasedConnection(connection, chain, scope.apply(context), isMySql)));
+                                    : LeasedHandle.of(
+                                            new LeasedConnection(connection, chain, scope.apply(context), isMySql)));
         });
     }
 

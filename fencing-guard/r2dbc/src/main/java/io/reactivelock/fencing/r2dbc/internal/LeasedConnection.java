@@ -83,9 +83,10 @@ final class LeasedConnection {
                 return switch (statement.kind()) {
                     case READ, CONTROL -> gated;
                     case OUTSIDE -> admitted(transaction, transaction.compare()).thenMany(gated);
-                    default -> owner instanceof Statement || owner instanceof Batch
-                            ? AutoCommitWrite.results(this, owner, request, statement, isSeries)
-                            : AutoCommitWrite.values(this, owner, request, statement);
+                    default ->
+                        owner instanceof Statement || owner instanceof Batch
+                                ? AutoCommitWrite.results(this, owner, request, statement, isSeries)
+                                : AutoCommitWrite.values(this, owner, request, statement);
                 };
             }));
         });
@@ -97,7 +98,9 @@ final class LeasedConnection {
             LeasedTransaction<Connection> transaction = current;
             return begun.then(Mono.defer(() -> {
                 Throwable failure = transaction.gate().failure();
-                return failure == null ? admitted(transaction, transaction.ownCheck(tokens, onReal)) : Mono.error(failure);
+                return failure == null
+                        ? admitted(transaction, transaction.ownCheck(tokens, onReal))
+                        : Mono.error(failure);
             }));
         });
     }
@@ -111,15 +114,18 @@ final class LeasedConnection {
     }
 
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
-        Mono<Void> ofDriver =
-                Mono.defer(() -> Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition)));
+        Mono<Void> ofDriver = Mono.defer(
+                () -> Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition)));
         boolean isReadOnly =
                 definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
         return Mono.defer(() -> {
             LeasedTransaction<Connection> transaction = current;
-            Mono<Void> begin = admitted(transaction, inTurn(() -> isReadOnly || transaction.hasBegun()
-                    ? ofDriver
-                    : transaction.begin(ofDriver, isPlain(definition)))).cache();
+            Mono<Void> begin = admitted(
+                            transaction,
+                            inTurn(() -> isReadOnly || transaction.hasBegun()
+                                    ? ofDriver
+                                    : transaction.begin(ofDriver, isPlain(definition))))
+                    .cache();
             begun = begin.onErrorComplete();
             return begin;
         });
@@ -130,7 +136,9 @@ final class LeasedConnection {
         return definition == null
                 || (definition.getClass().getName().startsWith("org.springframework.")
                         && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) == null
-                        && Objects.requireNonNullElse(definition.getAttribute(TransactionDefinition.LOCK_WAIT_TIMEOUT), Duration.ZERO).isZero());
+                        && Objects.requireNonNullElse(
+                                        definition.getAttribute(TransactionDefinition.LOCK_WAIT_TIMEOUT), Duration.ZERO)
+                                .isZero());
     }
 
     Mono<Void> commit() {
@@ -154,7 +162,8 @@ final class LeasedConnection {
                 return Mono.error(ending.gate().late());
             }
             ending.quiet().subscribe();
-            return inTurn(() -> ending != current ? Mono.empty() : step.apply(ending).doOnTerminate(() -> openNext(ending)));
+            return inTurn(
+                    () -> ending != current ? Mono.empty() : step.apply(ending).doOnTerminate(() -> openNext(ending)));
         });
     }
 
@@ -200,21 +209,22 @@ final class LeasedConnection {
         }
         ReplyTimeouts timeouts = chain.timeouts();
         last.quiet().subscribe();
-        Mono<Void> cleaned = inTurn(() -> isBroken || (isAutoCommit() && !last.hasBegun())
-                ? last.quiet()
-                : last.rollBack(rollbackOfDriver()));
+        Mono<Void> cleaned = inTurn(() ->
+                isBroken || (isAutoCommit() && !last.hasBegun()) ? last.quiet() : last.rollBack(rollbackOfDriver()));
         return timeouts.limit(cleaned)
                 .then(Mono.fromSupplier(() -> isBroken))
                 .onErrorReturn(true)
-                .flatMap(isUnusable -> Mono.create(sink ->
-                        PooledConnections.giveBack(real, isUnusable, timeouts, Context.of(sink.contextView()), sink::success)));
+                .flatMap(isUnusable -> Mono.create(sink -> PooledConnections.giveBack(
+                        real, isUnusable, timeouts, Context.of(sink.contextView()), sink::success)));
     }
 
     /** Starts the step after the earlier ones, and runs it to its end. */
     private Mono<Void> inTurn(Supplier<Mono<Void>> step) {
         return Mono.defer(() -> {
                     Sinks.Empty<Void> turn = Sinks.empty();
-                    return lastTurn.getAndSet(turn.asMono()).then(Mono.defer(step)).doOnTerminate(turn::tryEmitEmpty);
+                    return lastTurn.getAndSet(turn.asMono())
+                            .then(Mono.defer(step))
+                            .doOnTerminate(turn::tryEmitEmpty);
                 })
                 .cache();
     }

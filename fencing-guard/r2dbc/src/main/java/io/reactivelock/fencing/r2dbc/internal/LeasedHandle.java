@@ -43,7 +43,8 @@ final class LeasedHandle extends Handle {
             return lent(method.invoke(target, arguments), statement);
         }
         return switch (name) {
-            case "beginTransaction" -> connection.begin(arguments == null ? null : (TransactionDefinition) arguments[0]);
+            case "beginTransaction" ->
+                connection.begin(arguments == null ? null : (TransactionDefinition) arguments[0]);
             case "commitTransaction" -> connection.commit();
             case "rollbackTransaction" -> connection.rollBack();
             case "setAutoCommit" -> connection.setAutoCommit(Boolean.TRUE.equals(arguments[0]));
@@ -52,11 +53,13 @@ final class LeasedHandle extends Handle {
             case "getNotifications", "cancelRequest", "validate" -> method.invoke(target, arguments);
             default -> {
                 Object value = method.invoke(R2dbcHandle.receiver(real, method, connection.gate()), arguments);
-                Object lent = lent(value, switch (name) {
-                    case "createStatement" -> connection.statement(arguments[0]);
-                    case "copyIn" -> new UserStatement(StatementKind.WRITE, String.valueOf(arguments[0]));
-                    default -> UserStatement.NONE;
-                });
+                Object lent = lent(
+                        value,
+                        switch (name) {
+                            case "createStatement" -> connection.statement(arguments[0]);
+                            case "copyIn" -> new UserStatement(StatementKind.WRITE, String.valueOf(arguments[0]));
+                            default -> UserStatement.NONE;
+                        });
                 yield R2dbcHandle.fits(lent, method, arguments) ? lent : value;
             }
         };

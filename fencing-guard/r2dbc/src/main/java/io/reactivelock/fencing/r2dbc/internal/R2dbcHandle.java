@@ -28,8 +28,8 @@ final class R2dbcHandle extends Handle {
     private static final Set<String> ENDINGS =
             Set.of("beginTransaction", "commitTransaction", "rollbackTransaction", "setAutoCommit");
 
-    static final ClassValue<Class<?>[]> INTERFACES = interfaces(type ->
-            type.getName().equals("io.r2dbc.postgresql.api.CopyInBuilder")
+    static final ClassValue<Class<?>[]> INTERFACES =
+            interfaces(type -> type.getName().equals("io.r2dbc.postgresql.api.CopyInBuilder")
                     || Stream.of(Connection.class, Statement.class, Batch.class, Result.class, Wrapped.class)
                             .anyMatch(role -> role.isAssignableFrom(type)));
 

@@ -49,7 +49,8 @@ final class FencedConnectionFactories extends AbstractAdvisingBeanPostProcessor 
     /** Spring's delegating factories pass the request on to another bean. */
     @Override
     protected boolean isEligible(Class<?> type) {
-        return ConnectionFactory.class.isAssignableFrom(type) && !DelegatingConnectionFactory.class.isAssignableFrom(type);
+        return ConnectionFactory.class.isAssignableFrom(type)
+                && !DelegatingConnectionFactory.class.isAssignableFrom(type);
     }
 
     /** No proxy can extend a final class, so such a bean must be declared by an interface. */
@@ -87,14 +88,18 @@ final class FencedConnectionFactories extends AbstractAdvisingBeanPostProcessor 
 
     private @Nullable Object create(MethodInvocation call) throws Throwable {
         @SuppressWarnings("unchecked") // the contract of ConnectionFactory
-        Publisher<? extends Connection> request = (Publisher<? extends Connection>) Objects.requireNonNull(call.proceed());
-        Mono<Connection> connection = connections(Objects.requireNonNull(call.getThis())).create(request);
+        Publisher<? extends Connection> request =
+                (Publisher<? extends Connection>) Objects.requireNonNull(call.proceed());
+        Mono<Connection> connection =
+                connections(Objects.requireNonNull(call.getThis())).create(request);
         return call.getMethod().getReturnType() == Flux.class ? connection.flux() : connection;
     }
 
     /** REQUIRES_NEW and NOT_SUPPORTED share the transaction context of the transaction that they suspend. */
     private CheckedConnections connections(Object factory) {
-        return checked.computeIfAbsent(factory, first -> new CheckedConnections(
-                (ConnectionFactory) factory, context -> context.getOrDefault(TransactionContext.class, null)));
+        return checked.computeIfAbsent(
+                factory,
+                first -> new CheckedConnections(
+                        (ConnectionFactory) factory, context -> context.getOrDefault(TransactionContext.class, null)));
     }
 }

@@ -37,7 +37,8 @@ record LeaderTerm(Lease lease, Mono<Void> fenced) {
         static Flux<FencingGuard> guards(ConfigurableBeanFactory beans) {
             return beans.containsBean(LockScope.GuardedScope.IF_USED)
                     ? beans.getBean(LockScope.GuardedScope.IF_USED, Mono.class).flux()
-                    : Flux.fromIterable(beans.getBeanProvider(FencingGuard.class).stream().toList());
+                    : Flux.fromIterable(
+                            beans.getBeanProvider(FencingGuard.class).stream().toList());
         }
 
         /** A rejected advance means that the lock store has lost its tokens, so the next term asks for a higher one. */
@@ -46,7 +47,9 @@ record LeaderTerm(Lease lease, Mono<Void> fenced) {
             return election.campaign(request)
                     .map(lease -> term(lease, guards, rejection))
                     .takeUntilOther(rejection.asMono())
-                    .onErrorResume(StaleTokenException.class, stale -> campaign(election, request.tokenAbove(stale.highest()), guards));
+                    .onErrorResume(
+                            StaleTokenException.class,
+                            stale -> campaign(election, request.tokenAbove(stale.highest()), guards));
         }
 
         private static LeaderTerm term(Lease lease, Flux<FencingGuard> guards, Sinks.Empty<Void> rejection) {

@@ -159,8 +159,8 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
         LeaderElection election = beans.getBean(LeaderElection.class);
         LockProfiles profiles = beans.getBeanProvider(LockProfiles.class)
                 .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of()));
-        candidacies.forEach(
-                (name, candidacy) -> candidacy.begin(() -> LeaderTerm.campaign(election, profiles.request(name), beans), name));
+        candidacies.forEach((name, candidacy) ->
+                candidacy.begin(() -> LeaderTerm.campaign(election, profiles.request(name), beans), name));
     }
 
     /** Steps down, so that another instance can take over at once. */

@@ -68,8 +68,11 @@ abstract class ByDefaultContract {
         locks = application.getBean(LockClient.class);
         guard = application.getBean(R2dbcFencingGuard.class);
         ofNextHolder = R2dbcFencingGuard.create(
-                ConnectionFactories.get(url), FencingGuardOptions.defaults().replyTimeout(PATIENCE).lockTimeout(PATIENCE.dividedBy(2)));
-        client.sql("CREATE TABLE booking (id SERIAL PRIMARY KEY, account VARCHAR(80))").then().block(PATIENCE);
+                ConnectionFactories.get(url),
+                FencingGuardOptions.defaults().replyTimeout(PATIENCE).lockTimeout(PATIENCE.dividedBy(2)));
+        client.sql("CREATE TABLE booking (id SERIAL PRIMARY KEY, account VARCHAR(80))")
+                .then()
+                .block(PATIENCE);
     }
 
     @AfterAll
@@ -85,9 +88,16 @@ abstract class ByDefaultContract {
     Stream<Named<Supplier<Mono<?>>>> writers() {
         return Stream.of(
                 Named.of("DatabaseClient", this::book),
-                Named.of("a text", () -> client.sql("INSERT INTO booking (account) VALUES ('" + account + "')").then()),
-                Named.of("a repository", () -> application.getBean(Bookings.class).save(new Booking(null, account))),
-                Named.of("a template", () -> application.getBean(R2dbcEntityTemplate.class).insert(new Booking(null, account))),
+                Named.of(
+                        "a text",
+                        () -> client.sql("INSERT INTO booking (account) VALUES ('" + account + "')")
+                                .then()),
+                Named.of(
+                        "a repository",
+                        () -> application.getBean(Bookings.class).save(new Booking(null, account))),
+                Named.of(
+                        "a template",
+                        () -> application.getBean(R2dbcEntityTemplate.class).insert(new Booking(null, account))),
                 Named.of("jOOQ", () -> client.inConnection(this::bookWithJooq)),
                 Named.of("a coroutine", () -> new CoroutineBookings(client).book(account)));
     }
@@ -104,7 +114,8 @@ abstract class ByDefaultContract {
     @ParameterizedTest
     @MethodSource("writers")
     void staleTransactionRollsBack(Supplier<Mono<?>> write) {
-        assertStale(bank.inTransaction(account, () -> write.get().then(overtake(account)).then(Mono.defer(write))));
+        assertStale(bank.inTransaction(
+                account, () -> write.get().then(overtake(account)).then(Mono.defer(write))));
     }
 
     @ParameterizedTest
@@ -127,7 +138,9 @@ abstract class ByDefaultContract {
 
     @Test
     void innerTransactionDoesNotWaitForTheFenceOfItsOuterOne() {
-        bank.inTransaction(account, () -> client.inConnection(guard::check).then(book()).then(bank.inNewTransaction(this::book)))
+        bank.inTransaction(
+                        account,
+                        () -> client.inConnection(guard::check).then(book()).then(bank.inNewTransaction(this::book)))
                 .block(PATIENCE);
 
         assertThat(stored()).isEqualTo(2);
@@ -142,13 +155,18 @@ abstract class ByDefaultContract {
 
     @Test
     void guardWithLockIsChecked() {
-        assertStale(guard.withLock(locks, LockRequest.of(account), lease -> overtake(account).then(book())));
+        assertStale(guard.withLock(
+                locks, LockRequest.of(account), lease -> overtake(account).then(book())));
     }
 
     @Test
     void multiLockIsChecked() {
         assertStale(MultiLock.of(account, account + "-2")
-                .withLocks(locks, held -> guard.advance(held.tokens()).then(overtake(account)).then(book())));
+                .withLocks(
+                        locks,
+                        held -> guard.advance(held.tokens())
+                                .then(overtake(account))
+                                .then(book())));
     }
 
     @Test
@@ -161,9 +179,10 @@ abstract class ByDefaultContract {
     void transactionsOfOneHolderRunSideBySide() {
         Sinks.Empty<Void> firstHasWritten = Sinks.empty();
         Sinks.Empty<Void> secondHasCommitted = Sinks.empty();
-        Mono<?> first = bank.inNewTransaction(
-                () -> book().doOnSuccess(written -> firstHasWritten.tryEmitEmpty()).then(secondHasCommitted.asMono()));
-        Mono<?> second = firstHasWritten.asMono()
+        Mono<?> first = bank.inNewTransaction(() ->
+                book().doOnSuccess(written -> firstHasWritten.tryEmitEmpty()).then(secondHasCommitted.asMono()));
+        Mono<?> second = firstHasWritten
+                .asMono()
                 .then(bank.inNewTransaction(this::book))
                 .doOnSuccess(committed -> secondHasCommitted.tryEmitEmpty());
 
@@ -175,18 +194,25 @@ abstract class ByDefaultContract {
     @Test
     void failedSeriesOfBindingsEndsWithItsError() {
         String insert = "INSERT INTO booking (account) VALUES (" + (this instanceof ByDefaultTest ? "$1" : "?") + ")";
-        Mono<Void> series = client.inConnection(connection -> Flux.from(connection.createStatement(insert)
-                        .bind(0, "too long ".repeat(20)).add().bind(0, account).execute())
+        Mono<Void> series = client.inConnection(connection -> Flux.from(connection
+                        .createStatement(insert)
+                        .bind(0, "too long ".repeat(20))
+                        .add()
+                        .bind(0, account)
+                        .execute())
                 .concatMap(result -> result.getRowsUpdated())
                 .then());
 
-        assertThatThrownBy(() -> bank.underLock(account, () -> series).block(PATIENCE)).isInstanceOf(DataAccessException.class);
+        assertThatThrownBy(() -> bank.underLock(account, () -> series).block(PATIENCE))
+                .isInstanceOf(DataAccessException.class);
         assertThat(stored()).isZero();
     }
 
     @Test
     void staleHolderStillReads() {
-        assertThat(bank.inTransaction(account, () -> overtake(account).then(count())).block(PATIENCE)).isEqualTo(0L);
+        assertThat(bank.inTransaction(account, () -> overtake(account).then(count()))
+                        .block(PATIENCE))
+                .isEqualTo(0L);
     }
 
     @Test
@@ -211,16 +237,20 @@ abstract class ByDefaultContract {
         ConnectionPool pool = application.getBean(ConnectionPool.class);
         // the holder's transaction outlives its lease, like that of a paused process
         Connection paused = get(guard.withLock(
-                locks,
-                LockRequest.of(account).leaseTime(Duration.ofSeconds(2)),
-                lease -> pool.create().delayUntil(connection -> Flux.from(connection.beginTransaction())
-                        .thenMany(Flux.defer(() -> connection.createStatement(update).execute()))
-                        .concatMap(result -> result.getRowsUpdated())))
+                        locks,
+                        LockRequest.of(account).leaseTime(Duration.ofSeconds(2)),
+                        lease -> pool.create()
+                                .delayUntil(connection -> Flux.from(connection.beginTransaction())
+                                        .thenMany(Flux.defer(() -> connection
+                                                .createStatement(update)
+                                                .execute()))
+                                        .concatMap(result -> result.getRowsUpdated())))
                 .retry(20));
 
         client.sql(update).then().block(PATIENCE);
 
-        assertThatThrownBy(() -> Mono.from(paused.commitTransaction()).block(PATIENCE)).isNotNull();
+        assertThatThrownBy(() -> Mono.from(paused.commitTransaction()).block(PATIENCE))
+                .isNotNull();
         Mono.from(paused.close()).block(PATIENCE);
     }
 
@@ -229,9 +259,16 @@ abstract class ByDefaultContract {
         ConnectionPool pool = application.getBean(ConnectionPool.class);
         Connection borrowed = get(pool.create());
         try {
-            assertThat(borrowed.getClass().getName()).as("a connection without a lease").startsWith("io.r2dbc.pool.");
+            assertThat(borrowed.getClass().getName())
+                    .as("a connection without a lease")
+                    .startsWith("io.r2dbc.pool.");
             assertThat(pool.getMetrics().orElseThrow().acquiredSize()).isPositive();
-            assertThat(application.getBean(MeterRegistry.class).get("r2dbc.pool.acquired").gauge().value()).isPositive();
+            assertThat(application
+                            .getBean(MeterRegistry.class)
+                            .get("r2dbc.pool.acquired")
+                            .gauge()
+                            .value())
+                    .isPositive();
         } finally {
             Mono.from(borrowed.close()).block(PATIENCE);
         }
@@ -253,18 +290,25 @@ abstract class ByDefaultContract {
     }
 
     private Mono<Void> book() {
-        return client.sql("INSERT INTO booking (account) VALUES (:account)").bind("account", account).then();
+        return client.sql("INSERT INTO booking (account) VALUES (:account)")
+                .bind("account", account)
+                .then();
     }
 
     private Mono<Integer> bookWithJooq(Connection connection) {
-        SQLDialect dialect = connection.getMetadata().getDatabaseProductName().contains("Postgre") ? SQLDialect.POSTGRES : SQLDialect.MARIADB;
+        SQLDialect dialect = connection.getMetadata().getDatabaseProductName().contains("Postgre")
+                ? SQLDialect.POSTGRES
+                : SQLDialect.MARIADB;
         return Mono.from(DSL.using(connection, dialect)
                 .insertInto(DSL.table("booking"), DSL.field("account", String.class))
                 .values(account));
     }
 
     private Mono<Long> count() {
-        return client.sql("SELECT count(*) FROM booking WHERE account = :account").bind("account", account).mapValue(Long.class).one();
+        return client.sql("SELECT count(*) FROM booking WHERE account = :account")
+                .bind("account", account)
+                .mapValue(Long.class)
+                .one();
     }
 
     private long stored() {

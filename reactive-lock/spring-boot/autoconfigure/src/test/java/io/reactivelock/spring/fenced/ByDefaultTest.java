@@ -9,7 +9,10 @@ class ByDefaultTest extends ByDefaultContract {
     String newDatabase() {
         String url = PostgresServer.shared().r2dbcUrl();
         String schema = "plain_" + FencedShop.sku().replace("-", "");
-        DatabaseClient.create(ConnectionFactories.get(url)).sql("CREATE SCHEMA " + schema).then().block(FencedShop.PATIENCE);
+        DatabaseClient.create(ConnectionFactories.get(url))
+                .sql("CREATE SCHEMA " + schema)
+                .then()
+                .block(FencedShop.PATIENCE);
         return url + (url.contains("?") ? "&" : "?") + "schema=" + schema;
     }
 }

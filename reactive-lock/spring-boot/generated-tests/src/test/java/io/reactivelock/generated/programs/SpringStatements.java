@@ -38,9 +38,10 @@ record SpringStatements(DatabaseClient client, boolean sendsWithoutContext) impl
     }
 
     private <T> Mono<T> send(Function<Connection, Mono<T>> request) {
-        return Mono.deferContextual(context -> sendsWithoutContext || Lease.current(context).isPresent()
-                ? client.inConnection(connection -> returning(connection, request))
-                : Mono.error(new IllegalStateException("the step has dropped the Context")));
+        return Mono.deferContextual(
+                context -> sendsWithoutContext || Lease.current(context).isPresent()
+                        ? client.inConnection(connection -> returning(connection, request))
+                        : Mono.error(new IllegalStateException("the step has dropped the Context")));
     }
 
     /** Spring itself never returns a connection that it has borrowed in the Context of an ended transaction. */

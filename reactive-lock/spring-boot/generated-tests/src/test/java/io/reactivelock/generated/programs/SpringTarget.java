@@ -72,7 +72,8 @@ final class SpringTarget implements Target {
 
         @Bean
         LockProfiles profiles() {
-            return new LockProfiles(LockRequest.of("defaults").leaseTime(Patience.LEASE).waitTime(Patience.LIMIT), Map.of());
+            return new LockProfiles(
+                    LockRequest.of("defaults").leaseTime(Patience.LEASE).waitTime(Patience.LIMIT), Map.of());
         }
     }
 
@@ -102,7 +103,8 @@ final class SpringTarget implements Target {
     @Override
     public Map<String, EntryPoint> entryPoints() {
         Service service = application.getBean(Service.class);
-        Statements client = new SpringStatements(DatabaseClient.create(application.getBean(ConnectionFactory.class)), isEnforced);
+        Statements client =
+                new SpringStatements(DatabaseClient.create(application.getBean(ConnectionFactory.class)), isEnforced);
         return Map.of(
                 "auto-commit", (name, work) -> service.locked(name, () -> work.apply(client)),
                 "@Transactional", (name, work) -> service.transactional(name, () -> work.apply(client)),
@@ -112,7 +114,8 @@ final class SpringTarget implements Target {
     /** Turns a cancel into an error. Spring would end both transactions at once, and can lose a connection then. */
     private static Mono<Void> nested(Service service, Mono<Void> work) {
         Sinks.Empty<Void> cancel = Sinks.empty();
-        return service.inNewTransaction(() -> service.inNewTransaction(() -> cancel.asMono().or(work)))
+        return service.inNewTransaction(
+                        () -> service.inNewTransaction(() -> cancel.asMono().or(work)))
                 .cache()
                 .doOnCancel(() -> cancel.tryEmitError(new CancellationException()));
     }
@@ -122,7 +125,9 @@ final class SpringTarget implements Target {
         Statements client = new SpringStatements(DatabaseClient.create(uncheckedPool), true);
         TransactionalOperator transaction = TransactionalOperator.create(new R2dbcTransactionManager(uncheckedPool));
         return (name, work) -> guard.withLock(
-                locks, LockRequest.of(name).leaseTime(Patience.LEASE), lease -> transaction.transactional(work.apply(client)));
+                locks,
+                LockRequest.of(name).leaseTime(Patience.LEASE),
+                lease -> transaction.transactional(work.apply(client)));
     }
 
     /** A statement outside the transaction has a checked one of its own, and may fail without spoiling the call. */
@@ -130,7 +135,10 @@ final class SpringTarget implements Target {
     public Set<Fault> excludes(String entryPoint) {
         return entryPoint.equals("control")
                 ? EnumSet.allOf(Fault.class)
-                : EnumSet.complementOf(entryPoint.equals("auto-commit") ? EnumSet.of(Fault.UNCHECKED, Fault.FALSE_FAILURE) : EnumSet.of(Fault.UNCHECKED));
+                : EnumSet.complementOf(
+                        entryPoint.equals("auto-commit")
+                                ? EnumSet.of(Fault.UNCHECKED, Fault.FALSE_FAILURE)
+                                : EnumSet.of(Fault.UNCHECKED));
     }
 
     @Override
@@ -145,7 +153,8 @@ final class SpringTarget implements Target {
 
     @Override
     public List<Style> styles() {
-        return List.of(new Managed(new ReactorStyle()), new Managed(new ReactorStyle()), new Managed(new CoroutineStyle()));
+        return List.of(
+                new Managed(new ReactorStyle()), new Managed(new ReactorStyle()), new Managed(new CoroutineStyle()));
     }
 
     /** Programs that leave the methods of the connection to Spring. */
