@@ -30,7 +30,6 @@ import reactor.core.publisher.Mono;
  */
 public final class LeasedTransaction<C> {
     private final FencedLeases.Chain<C> chain;
-    private final C connection;
     private final @Nullable Object scope;
     private final Link<C> link;
     private final Gate gate;
@@ -42,7 +41,6 @@ public final class LeasedTransaction<C> {
 
     LeasedTransaction(FencedLeases.Chain<C> chain, C connection, @Nullable Object scope) {
         this.chain = chain;
-        this.connection = connection;
         this.scope = scope;
         this.what = "transaction under lock '" + excerpt(FencedLeases.name(chain.leases.firstKey())) + "'";
         this.link = chain.guard().transactions().ofCaller(connection);

@@ -12,7 +12,7 @@ import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
+import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
@@ -22,21 +22,6 @@ import reactor.util.context.Context;
  */
 record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions options, String what)
         implements CommitCheck {
-    private static final String CHECK = """
-            DO $fence$ BEGIN
-            IF pg_catalog.pg_current_xact_id_if_assigned() IS NULL THEN RETURN; END IF;
-            IF pg_catalog.current_setting('lock_timeout') OPERATOR(pg_catalog.=) '0' THEN
-                PERFORM pg_catalog.set_config('lock_timeout', '%d', true);
-            END IF;
-            %sEND $fence$""";
-
-    /** The first comparison keeps a stale holder from waiting for its successor, who may wait for its rows. */
-    private static final String OF_CLAIM = """
-            PERFORM fencing_guard_confirm(%1$s, %2$d::pg_catalog.int8, '%3$s'::pg_catalog.text);
-            PERFORM FROM fencing_guard WHERE resource OPERATOR(pg_catalog.=) %1$s FOR SHARE%4$s;
-            PERFORM fencing_guard_confirm(%1$s, %2$d::pg_catalog.int8, '%3$s'::pg_catalog.text);
-            """;
-
     @Override
     public Sql enforcedTables() {
         return Sql.of("SELECT DISTINCT relname::pg_catalog.text FROM pg_catalog.pg_trigger JOIN pg_catalog.pg_class"
@@ -106,20 +91,30 @@ record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions
         return link.session().send(Sql.of(sql));
     }
 
-    /** A text of several statements has no parameters, so names travel as hexadecimal digits. */
     private String sql(List<Claim> claims) {
-        StringBuilder checks = new StringBuilder();
-        for (Claim claim : claims) {
-            String resource = "pg_catalog.convert_from(pg_catalog.decode('"
-                    + HexFormat.of().formatHex(claim.resource().getBytes(UTF_8)) + "', 'hex'), 'UTF8')";
-            checks.append(String.format(
-                    Locale.ROOT,
-                    OF_CLAIM,
-                    resource,
-                    claim.token().value(),
-                    claim.token().holder(),
-                    claim.holder() == null ? "" : " SKIP LOCKED"));
-        }
-        return String.format(Locale.ROOT, CHECK, options.lockTimeout().toMillis(), checks);
+        return """
+                DO $fence$ BEGIN
+                IF pg_catalog.pg_current_xact_id_if_assigned() IS NULL THEN RETURN; END IF;
+                IF pg_catalog.current_setting('lock_timeout') OPERATOR(pg_catalog.=) '0' THEN
+                    PERFORM pg_catalog.set_config('lock_timeout', '%s', true);
+                END IF;
+                %sEND $fence$""".formatted(
+                        options.lockTimeout().toMillis(),
+                        claims.stream().map(PostgresCommitCheck::sql).collect(Collectors.joining()));
+    }
+
+    /**
+     * The first comparison keeps a stale holder from waiting for its successor, who may wait for its rows. A text of
+     * several statements has no parameters, so the name travels as hexadecimal digits.
+     */
+    private static String sql(Claim claim) {
+        String resource = "pg_catalog.convert_from(pg_catalog.decode('"
+                + HexFormat.of().formatHex(claim.resource().getBytes(UTF_8)) + "', 'hex'), 'UTF8')";
+        return """
+                PERFORM fencing_guard_confirm(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
+                PERFORM FROM fencing_guard WHERE resource OPERATOR(pg_catalog.=) %1$s FOR SHARE%4$s;
+                PERFORM fencing_guard_confirm(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
+                """.formatted(
+                resource, claim.token().value(), claim.token().holder(), claim.holder() == null ? "" : " SKIP LOCKED");
     }
 }
