@@ -3,7 +3,7 @@ package io.reactivelock.generated.programs;
 import java.util.HashSet;
 import java.util.Set;
 
-/** What the work of one run has seen. */
+/** The events that the work of one run has seen. */
 final class Journal {
     private final Set<Integer> confirmed = new HashSet<>(Set.of(Ledger.ANCHOR));
     private int numbers;

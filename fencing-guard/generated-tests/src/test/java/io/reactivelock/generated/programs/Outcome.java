@@ -3,7 +3,7 @@ package io.reactivelock.generated.programs;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.FencingGuardException;
 
-/** What a caller knows about its transaction. */
+/** The outcome of a transaction, as its caller knows it. */
 enum Outcome {
     COMMITTED,
     FAILED,

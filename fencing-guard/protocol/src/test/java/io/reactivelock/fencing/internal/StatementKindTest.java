@@ -10,7 +10,7 @@ class StatementKindTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             SELECT count(*) FROM item WHERE sku IN (1, 2)    | READ       | READ
-            /* report */ (select 1);                         | READ       | READ
+            /* report */ select (1);                         | READ       | READ
             SELECT * FROM item FOR UPDATE                    | QUERY      | QUERY
             SELECT sell(1)                                   | QUERY      | QUERY
             SELECT shop.count(1)                             | QUERY      | QUERY
