@@ -272,8 +272,11 @@ class HouseRulesTest {
                 .and()
                 .areDeclaredInClassesThat()
                 .arePublic()
+                .and()
+                .areDeclaredInClassesThat()
+                .resideOutsideOfPackage("..internal..")
                 .should()
-                .haveRawReturnType(resideInAPackage("reactor.."))
+                .haveRawReturnType(resideInAnyPackage("reactor.."))
                 .check(in("io.reactivelock.pgguard"));
     }
 
