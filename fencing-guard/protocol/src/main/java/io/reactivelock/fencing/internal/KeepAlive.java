@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.HolderSilence;
@@ -9,6 +10,7 @@ import java.util.Collection;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -35,7 +37,14 @@ record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) 
 
     /** Returns a limit that only a paused holder meets, for a transaction that may last as long as its leases. */
     static KeepAlive whileValid(ContextView context, Collection<FencingToken> tokens) {
-        Supplier<Duration> first = Objects.requireNonNull(first(Leases.IN_CONTEXT, context, tokens));
+        // a Context that was captured from thread-locals has the innermost lease, but no key for its name
+        Leases underAnyKey = (all, token) -> all.stream()
+                .flatMap(entry -> entry.getValue() instanceof Lease lease ? Stream.of(lease) : Stream.empty())
+                .filter(lease -> lease.token().equals(token))
+                .findAny()
+                .map(lease -> Leases.weakly(lease, Lease::remaining))
+                .orElse(null);
+        Supplier<Duration> first = Objects.requireNonNull(first(underAnyKey, context, tokens));
         return new KeepAlive(
                 new HolderSilence(HolderSilence.of(first.get(), UNLIMITED).limit(), Long.MAX_VALUE), first);
     }
