@@ -15,6 +15,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javassist.CtClass;
+import javassist.Modifier;
+import javassist.NotFoundException;
 
 /** Lists the changes since a release that break a user's sources or classes, as japicmp finds them. */
 final class ApiBreaks {
@@ -31,10 +34,21 @@ final class ApiBreaks {
                 .compare(archives(release.jars().values()), archives(CurrentJars.BY_ARTIFACT.values())).stream()
                         .filter(type -> !type.getFullyQualifiedName().contains(".internal."))
                         .filter(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
+                        .filter(type -> isReachable(type.getOldClass().orElseThrow()))
                         .flatMap(ApiBreaks::of)
                         .distinct()
                         .sorted()
                         .toList();
+    }
+
+    /** The members of a package-private interface count as public, but no program can name them. */
+    private static boolean isReachable(CtClass type) {
+        try {
+            CtClass outer = type.getDeclaringClass();
+            return outer == null || (Modifier.isPublic(outer.getModifiers()) && isReachable(outer));
+        } catch (NotFoundException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private static Stream<String> of(JApiClass type) {
