@@ -31,9 +31,6 @@ interface CommitCheck {
      */
     Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit);
 
-    /** Runs a check ahead of an application's statement, and completes when that statement may follow. */
-    Mono<Void> ahead(Mono<Void> check);
-
     /** Prepares a check that the application asks for. */
     Mono<Void> beforeOwnCheck();
 

@@ -131,8 +131,7 @@ public final class LeasedTransaction<C> {
             case WRITE ->
                 chain.all
                         .mayWriteEnforcedTable(statement.sql().toString(), link, statements.enforcedTables())
-                        .flatMap(isEnforced ->
-                                isEnforced ? statements.ahead(early(false)).then(unlessDoomed) : Mono.empty());
+                        .flatMap(isEnforced -> isEnforced ? early(false).then(unlessDoomed) : Mono.empty());
             // on PostgreSQL, the check of the commit would skip a transaction that is yet to write
             case COMMITTING -> early(true).then(unlessDoomed).then(checkOthers());
         };

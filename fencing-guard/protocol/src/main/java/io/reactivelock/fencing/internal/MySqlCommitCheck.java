@@ -65,11 +65,6 @@ final class MySqlCommitCheck implements CommitCheck {
                 .then();
     }
 
-    @Override
-    public Mono<Void> ahead(Mono<Void> check) {
-        return check;
-    }
-
     /** A savepoint exists only in the checked transaction, so the commit can tell that one from a later one. */
     @Override
     public Mono<Void> beforeOwnCheck() {

@@ -14,7 +14,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
-import reactor.util.context.Context;
 
 /**
  * The check at the commit on PostgreSQL. It travels in one text with COMMIT, and the server skips it if the transaction
@@ -39,15 +38,6 @@ record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions
     public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit) {
         Mono<Reply> limit = send("SET LOCAL idle_in_transaction_session_timeout = " + idleLimit.toMillis());
         return Link.pipeline(ofDriver, limit).then();
-    }
-
-    /** The statement need not wait for the reply, because a failed check aborts the transaction. */
-    @Override
-    public Mono<Void> ahead(Mono<Void> check) {
-        return Mono.create(sink -> {
-            check.subscribe(null, null, null, Context.of(sink.contextView()));
-            sink.success();
-        });
     }
 
     @Override

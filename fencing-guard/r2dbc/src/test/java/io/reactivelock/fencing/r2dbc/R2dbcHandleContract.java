@@ -65,14 +65,16 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
     @Test
     void aLargeResultThatArrivesAfterItsCancelDoesNotStallTheCommit() { // E22, G7
         String digits = "(SELECT 0 AS n UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5)";
-        String large = "SELECT a.n FROM %1$s a, %1$s b, %1$s c, %1$s d, %1$s e".formatted(digits);
+        // as texts, because r2dbc-mariadb mixes up the replies to two statements that the server prepares at once
+        String large = "/*text*/SELECT a.n FROM %1$s a, %1$s b, %1$s c, %1$s d, %1$s e".formatted(digits);
 
         long inserted = write(tx -> {
             Flux.from(tx.createStatement(large).execute())
                     .flatMap(result -> result.map(row -> 1))
                     .subscribe()
                     .dispose();
-            return rows(tx.createStatement(insert).bind(0, resource).execute());
+            return rows(
+                    tx.createStatement("/*text*/" + insert).bind(0, resource).execute());
         });
 
         assertThat(inserted).isOne();
