@@ -56,12 +56,19 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
                 connection -> Database.run(connection, "INSERT INTO leased VALUES ('" + resource + "')");
         Function<Connection, Mono<Void>> transaction = connection -> Mono.from(connection.beginTransaction())
                 .then(Mono.defer(() -> insert.apply(connection)))
-                .then(Mono.from(connection.commitTransaction()));
+                .then(Mono.defer(() -> Mono.from(connection.commitTransaction())));
 
         RoundTrips trips = new RoundTrips(proxy);
         try {
+            // BEGIN, a statement and COMMIT, and the cost of borrowing, which depends on the driver
             int limit = extra
-                    + trips.fewest(3, () -> Mono.usingWhen(distant.pool().create(), transaction, Connection::close));
+                    + 2
+                    + trips.fewest(
+                            1,
+                            () -> Mono.usingWhen(
+                                    distant.pool().create(),
+                                    connection -> Database.run(connection, "SELECT 1"),
+                                    Connection::close));
             for (Function<Connection, Mono<Void>> work : List.of(transaction, insert)) {
                 Mono<Void> call = Mono.usingWhen(checked.create(distant.pool().create()), work, Connection::close)
                         .contextWrite(Context.of(Lease.class, lease));
