@@ -2,8 +2,6 @@ package shop;
 
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
-import org.springframework.core.io.ClassPathResource;
-import org.springframework.r2dbc.connection.init.ResourceDatabasePopulator;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.stereotype.Component;
 
@@ -20,10 +18,8 @@ class Trial implements ApplicationRunner {
 
     @Override
     public void run(ApplicationArguments arguments) {
-        database.sql("DROP TABLE IF EXISTS item").then().block();
-        new ResourceDatabasePopulator(new ClassPathResource("item.sql"))
-                .populate(database.getConnectionFactory())
-                .block();
         System.out.println("Left: " + checkout.sell("apple").block().units());
+        // the programs of other pages have a table of this name, which is not enforced
+        database.sql("DROP TABLE item CASCADE").then().block();
     }
 }
