@@ -248,11 +248,11 @@
       <artifactId>r2dbc-pool</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- to test applications that use Jedis instead of Lettuce -->
+    <!-- for applications that use Jedis instead of Lettuce; javac 25 reads the annotated fields of Spring's factory -->
     <dependency>
       <groupId>redis.clients</groupId>
       <artifactId>jedis</artifactId>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
