@@ -26,6 +26,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-test-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
       <scope>test</scope>
@@ -47,7 +52,7 @@
             </goals>
             <configuration>
               <includes>
-                <include>io/reactivelock/fencing/RecordGuardContract*</include>
+                <include>io/reactivelock/fencing/RecordGuard*Contract*</include>
               </includes>
               <!-- builds an empty jar when tests are skipped, because other modules depend on it -->
               <skip>false</skip>

@@ -53,6 +53,19 @@ public final class LockBackendException extends LockException {
         this.kind = kind;
     }
 
+    private LockBackendException(LockBackendException refusal) {
+        super(refusal.lockName(), String.valueOf(refusal.getMessage()), refusal.getCause());
+        this.kind = Kind.UNKNOWN;
+    }
+
+    /**
+     * {@return this failure with the kind {@link Kind#UNKNOWN}} A backend reports it if an earlier request of the same
+     * call may have taken effect.
+     */
+    public LockBackendException asUnknown() {
+        return isOutcomeUnknown() ? this : new LockBackendException(this);
+    }
+
     /** {@return the kind of the failure} */
     public Kind kind() {
         return kind;

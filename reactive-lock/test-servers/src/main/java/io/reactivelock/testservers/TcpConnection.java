@@ -85,6 +85,10 @@ final class TcpConnection implements TcpFaults {
         replies.hold();
     }
 
+    void stepReplies() {
+        replies.step();
+    }
+
     @Override
     public void releaseReplies() {
         replies.release();

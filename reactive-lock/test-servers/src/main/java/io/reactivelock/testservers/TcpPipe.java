@@ -34,6 +34,11 @@ final class TcpPipe {
     private final Queue<Chunk> chunks = new ArrayDeque<>();
     private long delayNanos;
     private boolean held;
+    private long arrivals;
+
+    /** The number of the last chunk that may pass although the pipe is held. */
+    private long steppedTo;
+
     private boolean severed;
     private long forward = UNLIMITED;
     private @Nullable CutPoint cutPoint;
@@ -69,12 +74,14 @@ final class TcpPipe {
         final byte[] bytes;
         final @Nullable Cut cut;
         final boolean last;
+        final long number;
         final long arrivedNanos = System.nanoTime();
 
-        Chunk(byte[] bytes, @Nullable Cut cut, boolean last) {
+        Chunk(byte[] bytes, @Nullable Cut cut, boolean last, long number) {
             this.bytes = bytes;
             this.cut = cut;
             this.last = last;
+            this.number = number;
         }
     }
 
@@ -107,7 +114,7 @@ final class TcpPipe {
             Thread.currentThread().interrupt();
         }
         Cut how = end;
-        update(() -> chunks.add(new Chunk(new byte[0], how, true)));
+        update(() -> chunks.add(new Chunk(new byte[0], how, true, arrivals)));
     }
 
     private void write() {
@@ -174,7 +181,7 @@ final class TcpPipe {
             if (forward != UNLIMITED) {
                 forward = Math.max(0, forward - length);
             }
-            return new Chunk(Arrays.copyOf(buffer, length), cut, false);
+            return new Chunk(Arrays.copyOf(buffer, length), cut, false, ++arrivals);
         } finally {
             lock.unlock();
         }
@@ -198,7 +205,7 @@ final class TcpPipe {
         try {
             while (true) {
                 Chunk head = chunks.peek();
-                if (head == null || held) {
+                if (head == null || (held && head.number > steppedTo)) {
                     changed.await();
                     continue;
                 }
@@ -218,7 +225,15 @@ final class TcpPipe {
     }
 
     void hold() {
-        update(() -> held = true);
+        update(() -> {
+            held = true;
+            steppedTo = -1;
+        });
+    }
+
+    /** Forwards the chunks that have arrived, and holds later ones. */
+    void step() {
+        update(() -> steppedTo = arrivals);
     }
 
     void release() {

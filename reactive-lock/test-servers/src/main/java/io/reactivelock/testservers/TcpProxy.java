@@ -209,6 +209,11 @@ public final class TcpProxy implements TcpFaults, AutoCloseable {
         lasting(TcpConnection::holdReplies);
     }
 
+    /** Forwards the replies that are held back now, and holds later ones. */
+    void stepReplies() {
+        now(TcpConnection::stepReplies);
+    }
+
     @Override
     public void releaseReplies() {
         lasting(TcpConnection::releaseReplies);
