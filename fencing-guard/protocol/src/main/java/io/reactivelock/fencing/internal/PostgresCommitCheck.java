@@ -101,9 +101,9 @@ record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions
         String resource = "pg_catalog.convert_from(pg_catalog.decode('"
                 + HexFormat.of().formatHex(claim.resource().getBytes(UTF_8)) + "', 'hex'), 'UTF8')";
         return """
-                PERFORM fencing_guard_confirm(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
+                PERFORM fencing_guard_confirm_2(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
                 PERFORM FROM fencing_guard WHERE resource OPERATOR(pg_catalog.=) %1$s FOR SHARE%4$s;
-                PERFORM fencing_guard_confirm(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
+                PERFORM fencing_guard_confirm_2(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
                 """.formatted(
                 resource, claim.token().value(), claim.token().holder(), claim.holder() == null ? "" : " SKIP LOCKED");
     }

@@ -8,7 +8,6 @@ import io.reactivelock.fencing.FencingGuard;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Not for hostile sessions: the functions of the first release use the session's search_path. */
@@ -43,16 +42,13 @@ public abstract class GuardUpgradeContract extends GuardContract<Database> {
     void fencesOffWithoutAnUpgradeOfTheSchema() { // O4
         FencingToken token = Database.token(33);
         GuardVersion.SECOND.start(own);
-        await(upgraded.advance("a", token));
+        String advance = "SELECT fencing_guard_advance('a', %d, '" + token.holder() + "', 5000)";
+        own.execute(advance.formatted(33));
 
         assertThat(await(upgraded.fenceOff("a", 33))).isTrue();
 
         assertThat(await(upgraded.highestToken("a"))).isEqualTo(new FencingToken(33, FencingGuard.NOBODY));
-        allFail(
-                Flux.just(
-                        upgraded.advance("a", token),
-                        upgraded.update("a", token, "DELETE FROM fencing_guard_operation")),
-                GuardContract::stale);
-        await(upgraded.advance("a", Database.token(34)));
+        assertThatThrownBy(() -> own.execute(advance.formatted(33))).hasMessageContaining("is stale");
+        own.execute(advance.formatted(34));
     }
 }

@@ -11,6 +11,7 @@ enum GuardVersion {
     FIRST("/released/fencing_guard-f91fa14.sql"),
     SECOND("/released/fencing_guard-a3dccaf.sql"),
     THIRD("/released/fencing_guard-d148ab53.sql"),
+    FOURTH("/released/fencing_guard-0e56bb1b.sql"),
     CURRENT("/io/reactivelock/fencing/postgresql/fencing_guard.sql");
 
     private final String resource;

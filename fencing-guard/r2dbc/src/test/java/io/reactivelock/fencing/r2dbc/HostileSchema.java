@@ -19,20 +19,20 @@ public final class HostileSchema {
 
     /** With parameters that fit what a driver or a literal brings along at least as well as those of the guard. */
     private static final List<String> GUARDS = List.of(
-            "fencing_guard_advance(varchar, bigint, varchar, integer)",
-            "fencing_guard_advance(text, integer, text, integer)",
-            "fencing_guard_check(varchar, bigint, varchar, integer, integer)",
-            "fencing_guard_check_once(varchar, bigint, varchar, varchar, integer, integer)",
+            "fencing_guard_advance_2(varchar, bigint, varchar, integer)",
+            "fencing_guard_advance_2(text, integer, text, integer)",
+            "fencing_guard_check_2(varchar, bigint, varchar, integer, integer)",
+            "fencing_guard_check_once_2(varchar, bigint, varchar, varchar, integer, integer)",
             "fencing_guard_once(varchar, varchar, bigint, integer)",
             "fencing_guard_operation_name(varchar)",
             "fencing_guard_remember(varchar, varchar, varchar)",
             "fencing_guard_forget(interval, bigint)",
-            "fencing_guard_check_all(varchar[], bigint[], varchar[], integer, integer)",
-            "fencing_guard_passed(varchar)",
-            "fencing_guard_refuse(varchar, bigint, varchar)",
-            "fencing_guard_enforce(regclass, varchar, integer)",
-            "fencing_guard_enforce(text, text, integer)",
-            "fencing_guard_lift(text, integer)");
+            "fencing_guard_check_all_2(varchar[], bigint[], varchar[], integer, integer)",
+            "fencing_guard_holds(varchar)",
+            "fencing_guard_explain_refusal(varchar, bigint, varchar)",
+            "fencing_guard_enforce_2(regclass, varchar, integer)",
+            "fencing_guard_enforce_2(text, text, integer)",
+            "fencing_guard_lift_2(text, integer)");
 
     private static final List<String> POSTGRESQLS = List.of(
             "current_setting(text)",

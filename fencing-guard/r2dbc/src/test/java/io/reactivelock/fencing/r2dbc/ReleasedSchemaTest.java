@@ -14,6 +14,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.PostgresExtension;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Instances of the released versions and of this one share a database, and each installs its functions when it starts. */
@@ -52,8 +55,9 @@ class ReleasedSchemaTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SECOND, SECOND",
-        "THIRD, THIRD",
+        "SECOND, CURRENT SECOND",
+        "THIRD, CURRENT THIRD",
+        "FOURTH, CURRENT FOURTH",
         "CURRENT, SECOND",
         "CURRENT, FIRST",
         "FIRST, CURRENT FIRST",
@@ -81,14 +85,14 @@ class ReleasedSchemaTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD"})
+    @ValueSource(strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD", "FOURTH CURRENT"})
     void releasedInstancesWorkAfterTheUpgrade(String starts) {
         createWithEnforcedTable(GuardVersion.FIRST);
-        guard.advance("a", first).block(PATIENCE);
+        database.execute(advance(first));
         GuardVersion.startAll(starts, database);
         assertThat(database.highest("a")).isEqualTo(33);
 
-        database.execute("SELECT fencing_guard_advance(" + fence(second) + ", 5000)");
+        database.execute(advance(second));
         assertThat(database.number(updateOfFirstRelease(second))).isOne();
         for (String check : List.of(check(second), checkOnce(second, "pay"))) {
             database.execute("BEGIN; " + check + "; " + UPDATE + "; SELECT fencing_guard_still_passed(); COMMIT");
@@ -96,6 +100,46 @@ class ReleasedSchemaTest {
 
         assertThatThrownBy(() -> database.number(updateOfFirstRelease(first))).hasMessageContaining("is stale");
         assertThat(database.numbers("SELECT units FROM stock")).containsExactly(2L);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FIRST", "SECOND", "THIRD", "FOURTH"})
+    void aRestartOfAReleaseKeepsTheLimitOfAPausedHolder(GuardVersion release) { // E13
+        GuardVersion.startAll(release + " CURRENT " + release, database);
+        R2dbcFencingGuard limited = R2dbcFencingGuard.create(
+                new Fixed(database.factory(), "idle_in_transaction_session_timeout", "1h"),
+                OPTIONS.idleInTransactionTimeout(Duration.ofMinutes(7)));
+
+        Mono<String> limit = limited.write(
+                "a",
+                first,
+                connection -> Flux.from(connection
+                                .createStatement("SHOW idle_in_transaction_session_timeout")
+                                .execute())
+                        .concatMap(result -> result.map(row -> String.valueOf(row.get(0))))
+                        .single());
+
+        assertThat(limited.advance("a", first).then(limit).block(PATIENCE)).isEqualTo("7min");
+    }
+
+    @Test
+    void aSchemaOfTheLastReleaseAsksForTheUpgrade() {
+        GuardVersion.FOURTH.start(database);
+
+        for (Mono<Void> call : List.of(guard.verifySchema(), guard.advance("a", first))) {
+            assertThatThrownBy(() -> call.block(PATIENCE)).hasMessageContaining("createSchema()");
+        }
+    }
+
+    @Test
+    void theUpgradeKeepsTheFunctionsOfFormatTwo() {
+        GuardVersion.SECOND.start(database);
+        String body = "SELECT hashtext(prosrc)::bigint FROM pg_proc WHERE oid = 'fencing_guard_check'::regproc";
+        long released = database.number(body);
+
+        GuardVersion.CURRENT.start(database);
+
+        assertThat(database.number(body)).isEqualTo(released);
     }
 
     @Test
@@ -129,7 +173,7 @@ class ReleasedSchemaTest {
     @CsvSource({"FIRST, CURRENT", "FIRST, SECOND CURRENT FIRST", "CURRENT FIRST, THIRD", "CURRENT, FIRST"})
     void anOperationWithALongNameRunsOnce(String startsBefore, String startsAfter) {
         GuardVersion.startAll(startsBefore, database);
-        guard.advance("a", first).block(PATIENCE);
+        database.execute(advance(first));
         assertThat(database.number(checkOnce(first, LONG_NAME))).isOne();
 
         GuardVersion.startAll(startsAfter, database);
@@ -199,7 +243,7 @@ class ReleasedSchemaTest {
     /** Starts the upgrade from the first release between two statements of a writer, and commits the writer. */
     private Mono<Void> upgradeBetween(String before, String after, ConnectionFactory connections) {
         GuardVersion.FIRST.start(database);
-        guard.advance("a", first).block(PATIENCE);
+        database.execute(advance(first));
         Connection writer = openWriter("SET deadlock_timeout = '2min'; " + before);
         Mono<Void> upgrade =
                 Mono.fromFuture(R2dbcFencingGuard.create(new Fixed(connections, "lock_timeout", "120000"), OPTIONS)
@@ -238,6 +282,10 @@ class ReleasedSchemaTest {
                     CASE WHEN fencing_guard_note('a'::text) IS NULL THEN 0 ELSE (SELECT count(*) FROM fencing_guard_work) END
                 ELSE fencing_guard_refuse(%1$s) END
                 """.formatted(fence(token), INSERT);
+    }
+
+    private static String advance(FencingToken token) {
+        return "SELECT fencing_guard_advance(" + fence(token) + ", 5000)";
     }
 
     private static String check(FencingToken token) {

@@ -95,6 +95,20 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
     }
 
     @Test
+    void aKeyNamesOnlyTheRowsWithItsExactText() { // E8
+        database.execute("ALTER TABLE " + table + " ADD COLUMN code varchar(3)");
+        database.execute("UPDATE " + table + " SET code = 'abc' WHERE " + column + " = 7");
+        RowFence codes = RowFence.of(table, "code", "code:");
+        await(guard.advance(codes, "abc", first));
+
+        assertFails(guard.advance(codes, "abcd", second), Kind.PERMANENT, "no row");
+        assertFails(guard.advance(rows, "07", second), Kind.PERMANENT, "no row");
+
+        assertThat(await(guard.update(codes, "abcd", second, add, 1))).isZero();
+        assertThat(await(guard.update(codes, "abc", first, add, 1))).isOne();
+    }
+
+    @Test
     void anAdvanceWaitsForAnOpenWrite() { // E1, E2
         await(guard.advance(rows, "7", first));
         GuardSession writing = begin(READ_COMMITTED);

@@ -22,10 +22,10 @@ import reactor.core.publisher.Mono;
 /** The backend for permits. It shares the connections and the channel of the lock backend. */
 final class PostgresPermits implements LockBackend, WaitQueue {
     private static final String ACQUIRE =
-            "SELECT reactive_lock_permit_acquire($1::pg_catalog.text, $2, $3, $4, $5::pg_catalog.text, $6, $7, $8, $9)";
-    private static final String RELEASE = "SELECT reactive_lock_permit_release($1::pg_catalog.text, $2)";
+            "SELECT reactive_lock_permit_acquire_2($1::pg_catalog.text, $2, $3, $4, $5::pg_catalog.text, $6, $7, $8, $9)";
+    private static final String RELEASE = "SELECT reactive_lock_permit_release_2($1::pg_catalog.text, $2)";
     private static final String RENEW =
-            "SELECT * FROM reactive_lock_permit_renew($1::pg_catalog.text[], $2::pg_catalog.uuid[], $3::pg_catalog.int8[])";
+            "SELECT * FROM reactive_lock_permit_renew_2($1::pg_catalog.text[], $2::pg_catalog.uuid[], $3::pg_catalog.int8[])";
 
     private final PostgresLockBackend locks;
     private final PostgresConnections connections;

@@ -3,6 +3,9 @@
 --
 -- The script is one statement, so it is atomic however a tool splits scripts. Every function that it calls is in
 -- pg_catalog or is schema-qualified, so objects of other users on the search_path are never called (CVE-2018-1058).
+--
+-- A released version installs its own functions whenever it starts. A function whose logic differs from that of a
+-- release therefore has a new name, and so have its callers. The released names are at the end of the objects.
 DO $install$
 DECLARE
     v_path    pg_catalog.text := pg_catalog.current_setting('search_path');
@@ -118,7 +121,7 @@ $lock$;
 
 -- Hands a free lock to the first live waiter for its claim time, and notifies its client. The lock stays free if that
 -- waiter is p_asking, which takes the lock itself, or if there is no waiter.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_hand_off(
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_hand_off_2(
     INOUT p_lock lock_schema.reactive_lock, p_asking uuid, p_now timestamptz
 ) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
 DECLARE
@@ -178,7 +181,7 @@ $lock$;
 --   granted: first token, number of tokens, 1 if others wait, 1 if the guard's fence was advanced;
 --   busy:    0, remaining lease in ms;
 --   queued:  0, remaining lease in ms, time until the next check in ms, server time in microseconds.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_acquire(
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_acquire_2(
     p_name text, p_holder uuid, p_lease bigint, p_check bigint, p_channel text, p_claim bigint, p_above bigint, p_tokens integer,
     p_fence oid
 ) RETURNS bigint[] LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
@@ -200,7 +203,7 @@ BEGIN
     END IF;
     IF v_lock.held_until <= v_now THEN
         IF v_lock.queued > v_lock.served THEN
-            v_lock := lock_schema.reactive_lock_hand_off(v_lock, p_holder, v_now);
+            v_lock := lock_schema.reactive_lock_hand_off_2(v_lock, p_holder, v_now);
         ELSE
             v_lock.holder := NULL;
         END IF;
@@ -255,7 +258,7 @@ $lock$;
 
 -- Frees the lock or hands it off, if p_holder holds it. The client's statement calls it unless it has freed a lock
 -- without waiters. A repeated release returns the same result.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_release(p_name text, p_holder uuid) RETURNS boolean
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_release_2(p_name text, p_holder uuid) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
 DECLARE
     v_lock lock_schema.reactive_lock;
@@ -272,7 +275,7 @@ BEGIN
         v_lock.released := p_holder;
     END IF;
     IF v_lock.queued > v_lock.served THEN
-        v_lock := lock_schema.reactive_lock_hand_off(v_lock, NULL, v_now);
+        v_lock := lock_schema.reactive_lock_hand_off_2(v_lock, NULL, v_now);
     ELSE
         v_lock.holder := NULL;
         v_lock.held_until := v_now;
@@ -283,19 +286,19 @@ END
 $lock$;
 
 -- Removes p_holder from the queue, or releases the lock if p_holder holds it.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_leave(p_name text, p_holder uuid) RETURNS void
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_leave_2(p_name text, p_holder uuid) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
 DECLARE
     v_lock lock_schema.reactive_lock;
 BEGIN
     SELECT * INTO v_lock FROM lock_schema.reactive_lock AS lock WHERE lock.name = p_name FOR UPDATE;
     IF v_lock.holder = p_holder THEN
-        PERFORM lock_schema.reactive_lock_release(p_name, p_holder);
+        PERFORM lock_schema.reactive_lock_release_2(p_name, p_holder);
         RETURN;
     END IF;
     DELETE FROM lock_schema.reactive_lock_waiter AS waiter WHERE waiter.holder = p_holder;
     IF v_lock.queued > v_lock.served AND v_lock.held_until <= clock_timestamp() THEN
-        PERFORM lock_schema.reactive_lock_store(lock_schema.reactive_lock_hand_off(v_lock, NULL, clock_timestamp()));
+        PERFORM lock_schema.reactive_lock_store(lock_schema.reactive_lock_hand_off_2(v_lock, NULL, clock_timestamp()));
     ELSIF FOUND AND NOT EXISTS (
         SELECT FROM lock_schema.reactive_lock_waiter AS waiter WHERE waiter.name = p_name AND waiter.place > v_lock.served
     ) THEN
@@ -342,7 +345,7 @@ END
 $lock$;
 
 -- Returns a token above p_last and p_above that is at least the server's time, or null on overflow.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_token(p_last bigint, p_above bigint, p_now timestamptz) RETURNS bigint
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_token_2(p_last bigint, p_above bigint, p_now timestamptz) RETURNS bigint
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
 DECLARE
     v_last bigint := greatest(p_last, p_above, lock_schema.reactive_lock_micros(p_now) - 1);
@@ -353,7 +356,7 @@ $lock$;
 
 -- Deletes expired leases, and hands free permits to the waiters in order, each for its claim time. Returns the last
 -- token. The waiters of a client that has missed a hand-off are removed, as in reactive_lock_pass_over.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_hand_off(p_limit lock_schema.reactive_lock_limit, p_now timestamptz)
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_hand_off_2(p_limit lock_schema.reactive_lock_limit, p_now timestamptz)
 RETURNS bigint LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
 DECLARE
     v_free   integer;
@@ -375,7 +378,7 @@ BEGIN
         WHERE permit.name = p_limit.name AND permit.token IS NULL ORDER BY permit.place
     LOOP
         EXIT WHEN v_next.permits > v_free;
-        v_token := lock_schema.reactive_lock_permit_token(p_limit.token, v_next.above, p_now);
+        v_token := lock_schema.reactive_lock_permit_token_2(p_limit.token, v_next.above, p_now);
         CONTINUE WHEN v_token IS NULL; -- the waiter gets the error at its next check
         v_free := v_free - v_next.permits;
         p_limit.token := v_token;
@@ -388,8 +391,8 @@ BEGIN
 END
 $lock$;
 
--- Makes one attempt to acquire permits. Returns the same arrays as reactive_lock_acquire.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_acquire(
+-- Makes one attempt to acquire permits. Returns the same arrays as reactive_lock_acquire_2.
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_acquire_2(
     p_name text, p_holder uuid, p_lease bigint, p_check bigint, p_channel text, p_claim bigint, p_above bigint, p_permits integer,
     p_limit integer
 ) RETURNS bigint[] LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
@@ -417,7 +420,7 @@ BEGIN
         EXIT WHEN v_round = 2 OR v_seen.entries = 0 OR v_seen.first_end > v_now AND v_seen.taken > 0;
         UPDATE lock_schema.reactive_lock_permit AS permit SET claim = 0 -- the calling client is alive
         WHERE permit.name = p_name AND permit.channel = p_channel AND permit.token IS NOT NULL AND permit.ends <= v_now;
-        v_limit.token := lock_schema.reactive_lock_permit_hand_off(v_limit, v_now);
+        v_limit.token := lock_schema.reactive_lock_permit_hand_off_2(v_limit, v_now);
         UPDATE lock_schema.reactive_lock_limit AS held SET token = v_limit.token WHERE held.name = p_name;
     END LOOP;
     UPDATE lock_schema.reactive_lock_permit AS permit SET ends = v_now + p_lease * interval '1 ms', claim = 0
@@ -431,7 +434,7 @@ BEGIN
         RAISE EXCEPTION 'permits "%" are in use with limit %, but the request has limit %', p_name, v_limit.permits, p_limit
             USING ERRCODE = 'RL004';
     END IF;
-    v_token := lock_schema.reactive_lock_permit_token(v_limit.token, p_above, v_now);
+    v_token := lock_schema.reactive_lock_permit_token_2(v_limit.token, p_above, v_now);
     IF v_token IS NULL THEN
         RAISE EXCEPTION 'permits "%" have no tokens left', p_name USING ERRCODE = 'RL002';
     END IF;
@@ -466,7 +469,7 @@ $lock$;
 
 -- Removes the permits or the place in the queue of p_holder, and hands off the freed permits. A repeated release
 -- returns the same result.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_release(p_name text, p_holder uuid) RETURNS boolean
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_release_2(p_name text, p_holder uuid) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
 DECLARE
     v_limit lock_schema.reactive_lock_limit;
@@ -481,7 +484,7 @@ BEGIN
     END IF;
     v_held := v_had.token IS NOT NULL AND v_had.ends > clock_timestamp();
     IF EXISTS (SELECT FROM lock_schema.reactive_lock_permit AS permit WHERE permit.name = p_name AND permit.token IS NULL) THEN
-        v_limit.token := lock_schema.reactive_lock_permit_hand_off(v_limit, clock_timestamp());
+        v_limit.token := lock_schema.reactive_lock_permit_hand_off_2(v_limit, clock_timestamp());
     END IF;
     UPDATE lock_schema.reactive_lock_limit AS held
     SET token = v_limit.token, released = CASE WHEN v_held THEN p_holder ELSE held.released END WHERE held.name = p_name;
@@ -490,7 +493,7 @@ END
 $lock$;
 
 -- Renews leases of permits, like reactive_lock_renew.
-CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_renew(p_names text[], p_holders uuid[], p_leases bigint[]) RETURNS SETOF uuid
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_permit_renew_2(p_names text[], p_holders uuid[], p_leases bigint[]) RETURNS SETOF uuid
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
 BEGIN
     RETURN QUERY UPDATE lock_schema.reactive_lock_permit AS permit
@@ -522,6 +525,28 @@ BEGIN
     DELETE FROM lock_schema.reactive_lock_limit AS held WHERE held.token < lock_schema.reactive_lock_micros(clock_timestamp() - p_age)
         AND NOT EXISTS (SELECT FROM lock_schema.reactive_lock_permit AS permit WHERE permit.name = held.name);
     RETURN v_deleted;
+END
+$lock$;
+
+-- Released clients call these names. An existing function stays, so that its callers do not switch between two
+-- versions with each start.
+DO $lock$
+DECLARE
+    v_name record;
+BEGIN
+    FOR v_name IN
+        SELECT released, today.*
+        FROM unnest('{acquire,leave,release,permit_acquire,permit_release,permit_renew}'::text[]) AS released
+        JOIN pg_proc AS today
+            ON pronamespace = 'lock_schema'::regnamespace AND proname = 'reactive_lock_' || released || '_2'
+        WHERE NOT EXISTS (SELECT FROM pg_proc AS kept WHERE (kept.pronamespace, kept.proname, kept.proargtypes)
+            = (today.pronamespace, 'reactive_lock_' || released, today.proargtypes))
+    LOOP
+        EXECUTE format('CREATE FUNCTION lock_schema.reactive_lock_%s(%s) RETURNS %s LANGUAGE sql'
+            || ' SET search_path = pg_catalog, pg_temp AS %L',
+            v_name.released, pg_get_function_arguments(v_name.oid), pg_get_function_result(v_name.oid),
+            format('SELECT lock_schema.%I(%s)', v_name.proname, array_to_string(v_name.proargnames, ', ')));
+    END LOOP;
 END
 $lock$;
 

@@ -3,7 +3,6 @@ package io.reactivelock.postgresql;
 import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
 import static io.reactivelock.postgresql.PostgresFixture.get;
 import static io.reactivelock.postgresql.PostgresFixture.holder;
-import static io.reactivelock.postgresql.PostgresFixture.renewal;
 import static io.reactivelock.postgresql.PostgresFixture.token;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,7 +22,6 @@ import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.ListedWaiter;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
-import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.PostgresServer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,16 +59,21 @@ class PostgresDirectoryTest {
             fixture.execute(new String(Objects.requireNonNull(sql).readAllBytes(), UTF_8));
         }
         for (LockBackend each : both) {
+            String function = each == locks ? "reactive_lock_" : "reactive_lock_permit_";
+            String token = "SELECT (" + function + "acquire('a', '%s', 600000, 600000, 'c', 1000, 0, 1, 1))[1]::text";
             Holder waiter = holder();
-            enqueue(each, first);
+            fixture.query(token.formatted(first));
             ListedHold hold = revoke(each);
 
-            assertThat(get(each.renew(List.of(renewal("a", first))).next())).isInstanceOf(RenewalResult.Lost.class);
-            assertThat(get(each.release("a", first))).isFalse();
-            assertThat(enqueue(each, waiter)).isInstanceOf(AttemptResult.Queued.class);
+            assertThat(fixture.query(
+                            "SELECT count(*)::text FROM " + function + "renew('{a}', '{" + first + "}', '{9}')"))
+                    .isEqualTo("0");
+            assertThat(fixture.query("SELECT " + function + "release('a', '" + first + "')::text"))
+                    .isEqualTo("false");
+            assertThat(fixture.query(token.formatted(waiter))).isEqualTo("0");
             assertThat(list(each, null).locks()).extracting(ListedLock::waiting).containsExactly(1L);
             directory(each).release("a", hold).block(PATIENCE);
-            assertThat(token(enqueue(each, waiter))).isGreaterThan(hold.token());
+            assertThat(Long.parseLong(fixture.query(token.formatted(waiter)))).isGreaterThan(hold.token());
         }
     }
 

@@ -66,6 +66,25 @@ class PostgresEnvironmentTest {
     }
 
     @Test
+    @DisplayName("a new schema has the functions that released clients call")
+    void releasedNames() {
+        Holder holder = holder();
+        String own = "('a', '" + holder + "'";
+        String renewal = "renew('{a}', '{" + holder + "}', '{600000}')";
+
+        for (String prefix : List.of("reactive_lock_", "reactive_lock_permit_")) {
+            String acquire = prefix + "acquire" + own + ", 600000, 0, '', 0, 0, 1, 1)";
+            assertThat(fixture.query("SELECT ((" + acquire + ")[1] > 0)::text")).isEqualTo("true");
+            assertThat(fixture.query("SELECT count(*)::text FROM " + prefix + renewal))
+                    .isEqualTo("1");
+            assertThat(fixture.query("SELECT " + prefix + "release" + own + ")::text"))
+                    .isEqualTo("true");
+        }
+        assertThat(fixture.query("SELECT count(*)::text FROM reactive_lock_leave" + own + ")"))
+                .isEqualTo("1");
+    }
+
+    @Test
     @DisplayName("a user with these rights alone can do all; one without is told so for good")
     void fewRights() {
         String role = fixture.schema + "_user";
@@ -169,7 +188,7 @@ class PostgresEnvironmentTest {
     @Test
     @DisplayName("A7: a subscriber's onErrorContinue skips no error of the server")
     void errorsUnderOnErrorContinue() {
-        fixture.execute("DROP FUNCTION reactive_lock_leave");
+        fixture.execute("DROP FUNCTION reactive_lock_leave_2");
 
         assertFailure(
                 fixture.backend.leave("a", holder()).onErrorContinue((e, value) -> {}), Kind.PERMANENT, "createSchema");

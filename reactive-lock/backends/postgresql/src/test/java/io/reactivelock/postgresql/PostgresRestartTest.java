@@ -65,7 +65,8 @@ class PostgresRestartTest {
         }
 
         assertThat(enqueue(holder())).isNotInstanceOf(AttemptResult.Granted.class);
-        assertThat(fixture.release("a", second)).isTrue();
+        assertThat(fixture.query("SELECT reactive_lock_release('a', '" + second + "')::text"))
+                .isEqualTo("true");
         assertThat(token(enqueue(third))).isGreaterThan(held);
     }
 

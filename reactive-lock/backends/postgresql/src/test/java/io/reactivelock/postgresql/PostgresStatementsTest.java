@@ -60,7 +60,7 @@ class PostgresStatementsTest {
     @DisplayName("a later cycle takes two plain updates, and its token is above all reserved tokens")
     void laterCycle() {
         fixture.execute("UPDATE reactive_lock SET token = 9000000000000000000, tokens = 5;"
-                + " DROP FUNCTION reactive_lock_acquire");
+                + " DROP FUNCTION reactive_lock_acquire_2");
 
         assertThat(inStatements(1, attempt(second))).isEqualTo(new Granted(9000000000000000005L, 1, false, LEASE));
         assertThat(fixture.query("SELECT tokens FROM reactive_lock")).isEqualTo("1");

@@ -1,0 +1,78 @@
+package io.reactivelock.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.releases.Release;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A released instance installs its functions in PostgreSQL whenever it starts. They must not undo today's logic. */
+class ReleasedFunctionsTest {
+    private static final String RESOURCES = "/src/main/resources/io/reactivelock/";
+    private static final Pattern FUNCTION = Pattern.compile(
+            "^CREATE OR REPLACE FUNCTION (?:\\w+\\.)?(\\w+)\\(.*?(\\$\\w+\\$)(.*?)\\2",
+            Pattern.MULTILINE | Pattern.DOTALL);
+
+    /** Only operators call the first, by this name. Today's second function has other parameters, so both coexist. */
+    private static final Set<String> OF_FORMAT_ONE = Set.of("fencing_guard_raise", "fencing_guard_note");
+
+    /** The releases that every build compiles. The nightly run adds the others. */
+    static Stream<Release> firstAndNewest() {
+        return Stream.of(Release.F91FA14, Release.newest());
+    }
+
+    static Stream<Release> between() {
+        return Release.since(Release.A3DCCAF).filter(release -> release != Release.newest());
+    }
+
+    @ParameterizedTest
+    @MethodSource("firstAndNewest")
+    void aChangedFunctionHasANewName(Release release) throws IOException {
+        Map<String, String> today = bodies(Release.checkout());
+        Map<String, String> released = bodies(release.sources());
+        released.keySet().retainAll(today.keySet());
+        if (release == Release.F91FA14) {
+            released.keySet().removeAll(OF_FORMAT_ONE);
+        }
+
+        assertThat(released).containsKey("fencing_guard_keep");
+        assertThat(released.keySet())
+                .as("the functions that a start of %s replaces with other logic", release)
+                .filteredOn(name -> !released.get(name).equals(today.get(name)))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("between")
+    @Tag("nightly")
+    void aFunctionThatChangedEarlierHasANewName(Release release) throws IOException {
+        aChangedFunctionHasANewName(release);
+    }
+
+    /** Returns the body of each function, without comments, messages and blanks. */
+    private static Map<String, String> bodies(Path root) throws IOException {
+        Map<String, String> bodies = new HashMap<>();
+        for (Path script : Stream.of(
+                        "fencing-guard" + RESOURCES + "fencing/fencing_guard.sql",
+                        "fencing-guard/postgresql" + RESOURCES + "fencing/postgresql/fencing_guard.sql",
+                        "reactive-lock/backends/postgresql" + RESOURCES + "postgresql/reactive_lock.sql")
+                .map(root::resolve)
+                .filter(Files::exists)
+                .toList()) {
+            FUNCTION.matcher(Files.readString(script))
+                    .results()
+                    .forEach(function -> bodies.put(
+                            function.group(1), function.group(3).replaceAll("--.*|RAISE EXCEPTION '[^']*'|\\s", "")));
+        }
+        return bodies;
+    }
+}
