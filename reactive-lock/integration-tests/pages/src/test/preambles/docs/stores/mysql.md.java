@@ -1,3 +1,4 @@
+import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.*;
 import io.reactivelock.mysql.MySqlLockBackend;

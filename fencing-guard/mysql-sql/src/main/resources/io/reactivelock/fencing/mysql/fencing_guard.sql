@@ -2,7 +2,14 @@
 -- row, and replaces no procedure. A changed procedure therefore needs a new name.
 --
 -- There are no functions and no triggers, because a server with a binary log forbids them to an ordinary user.
+--
+-- A procedure keeps the sql_mode of its creation, so the script sets one and restores that of the session. Liquibase
+-- does not know DELIMITER: with stripComments, it takes the lines between the hash signs for a comment.
+# /*
 DELIMITER //
+# */
+SET @reactive_lock_mode = @@session.sql_mode, @@session.sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'
+//
 
 -- One row per resource, with the highest token and its holder. The row with the empty name is the floor: a new resource
 -- must start above it. Each check writes the last three columns. Times are in UTC.
@@ -284,7 +291,8 @@ BEGIN
     CALL fencing_guard_raise_floor(p_token);
     BEGIN
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN ROLLBACK AND NO CHAIN NO RELEASE; RESIGNAL; END;
-        UPDATE fencing_guard SET token = p_token, holder = '', advanced_at = UTC_TIMESTAMP(6) WHERE token < p_token;
+        UPDATE fencing_guard SET token = p_token, holder = '', advanced_at = UTC_TIMESTAMP(6) WHERE token < p_token
+        LIMIT 9223372036854775807; -- for sql_safe_updates
         COMMIT AND NO CHAIN NO RELEASE;
     END;
 END
@@ -303,7 +311,8 @@ BEGIN
     CALL fencing_guard_raise_floor(v_floor);
     BEGIN
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN ROLLBACK AND NO CHAIN NO RELEASE; RESIGNAL; END;
-        DELETE FROM fencing_guard WHERE resource <> '' AND advanced_at < v_limit AND token <= v_floor;
+        DELETE FROM fencing_guard WHERE resource <> '' AND advanced_at < v_limit AND token <= v_floor
+        LIMIT 9223372036854775807; -- for sql_safe_updates
         SET v_deleted = ROW_COUNT();
         COMMIT AND NO CHAIN NO RELEASE;
     END;
@@ -311,4 +320,8 @@ BEGIN
 END
 //
 
+SET @@session.sql_mode = @reactive_lock_mode
+//
+# /*
 DELIMITER ;
+# */

@@ -20,11 +20,13 @@ import reactor.core.publisher.Mono;
 final class MySqlDefinitions {
     private final Transactions<?> transactions;
     private final MySqlErrors errors;
+    private final MySqlDefiners definers;
     private final MySqlSchema schema = MySqlSchema.load();
 
     MySqlDefinitions(Transactions<?> transactions, MySqlErrors errors) {
         this.transactions = transactions;
         this.errors = errors;
+        this.definers = new MySqlDefiners(errors);
     }
 
     Mono<Void> createSchema() {
@@ -32,12 +34,18 @@ final class MySqlDefinitions {
         return transactions.committed(
                 what,
                 link -> objects(link, what)
-                        .flatMap(existing -> run(link, schema.create(existing)))
+                        .map(schema::create)
+                        .filter(missing -> !missing.isEmpty())
+                        .flatMap(missing -> {
+                            link.markUnusable(); // the mode stays in the session
+                            return link.send(MySqlSchema.MODE).then(run(link, missing));
+                        })
                         .then(verify(link, what)));
     }
 
     Mono<Void> verifySchema() {
-        return transactions.ask("verifySchema", link -> verify(link, "verifySchema"));
+        String what = "verifySchema";
+        return transactions.ask(what, link -> verify(link, what).then(definers.verify(link, what)));
     }
 
     Mono<Void> enforce(String name, String expression) {
@@ -55,11 +63,23 @@ final class MySqlDefinitions {
                                 (database, columns) ->
                                         new MySqlTriggers(what, table, expression, database.text(), columns))
                         .flatMap(triggers -> texts(link, existing)
-                                .flatMap(before -> run(link, triggers.install(before)))
+                                .flatMap(before -> install(link, what, table, triggers, before))
                                 .then(texts(link, existing))
                                 .doOnNext(after -> triggers.verify(what, after)))
                         .onErrorMap(e -> errors.ofTriggers(what, e))
                         .then());
+    }
+
+    /** Triggers that may work are replaced too, but only if this user has the rights. */
+    private Mono<Void> install(
+            Link<?> link, String what, MySqlTable table, MySqlTriggers triggers, List<String> before) {
+        Mono<Void> replace = run(link, triggers.replace(before));
+        Mono<Void> complete = run(link, triggers.install(before));
+        return definers.of(link, what, table).flatMap(state -> switch (state) {
+            case WORKING -> complete;
+            case BROKEN -> replace;
+            case UNKNOWN -> replace.onErrorResume(errors::lacksTriggerRight, e -> complete);
+        });
     }
 
     Mono<Void> lift(String name) {
@@ -86,8 +106,9 @@ final class MySqlDefinitions {
     /** Runs DDL on a user's table. It waits for the table up to the lock timeout. */
     private Mono<Void> alter(String what, Function<Link<?>, Mono<Void>> statements) {
         return transactions.committed(what, link -> {
-            link.markUnusable(); // the timeout stays in the session
+            link.markUnusable(); // the timeout and the mode stay in the session
             return link.send(MySqlTransaction.limitTableWaits(transactions.options()))
+                    .then(link.send(MySqlTriggers.MODE))
                     .then(statements.apply(link));
         });
     }

@@ -298,14 +298,15 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
             GuardSubject restored = single(other);
             await(restored.createSchema().then(restored.advance("old", token(5))));
 
-            other.execute("CALL fencing_guard_raise(10)");
+            other.user().execute("SET sql_safe_updates = 1", "CALL fencing_guard_raise(10)");
             assertStale(restored.advance("old", token(10)), 10);
             assertStale(restored.advance("new", token(10)), 10);
             assertThat(await(restored.highestToken("new"))).isNull();
 
             await(restored.advance(Map.of("old", token(20), "young", token(30), "stray", token(99))));
             other.execute("UPDATE fencing_guard SET advanced_at = '2000-01-01' WHERE resource <> 'young'");
-            assertThat(other.number("CALL fencing_guard_clean(86400)")).isOne();
+            assertThat(other.user().execute("SET sql_safe_updates = 1", "CALL fencing_guard_clean(86400)"))
+                    .containsExactly("1");
             assertStale(restored.advance("old", token(20)), 20);
             await(restored.advance("old", token(31)));
         }

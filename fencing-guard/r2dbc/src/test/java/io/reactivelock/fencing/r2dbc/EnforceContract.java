@@ -2,11 +2,15 @@ package io.reactivelock.fencing.r2dbc;
 
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.testservers.MySqlDatabase;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -489,6 +493,8 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
 
     /** Adds the tests of MySQL and MariaDB. */
     public abstract static class OnMySql extends EnforceContract<MySqlGuardDatabase> {
+        private static final String TRIGGERS =
+                "SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = DATABASE() ORDER BY 1";
 
         protected OnMySql(GuardPair<MySqlGuardDatabase> pair) {
             super(pair);
@@ -507,6 +513,63 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
             assertFails(limited.lift(table), Kind.PERMANENT, "TRIGGER right");
 
             refused(connect(guard), "DELETE FROM $t");
+        }
+
+        @Test
+        void noticesAndReplacesTheTriggersOfADroppedUser() { // E17
+            MySqlGuardDatabase own = empty();
+            GuardSubject next = enforcedByAnotherUser(own, "DROP USER %s", "('a', 0)");
+
+            assertFails(next.verifySchema(), Kind.PERMANENT, "stock", "call enforce again");
+            await(next.enforce("stock", "sku").then(next.verifySchema()));
+
+            assertThat(await(next.update("a", token, "UPDATE stock SET amount = 1")))
+                    .isOne();
+            assertThatThrownBy(() -> own.execute("DELETE FROM stock")).hasMessageContaining("did not pass the guard");
+            assertThat(own.root().execute(TRIGGERS)).hasSize(3);
+        }
+
+        @Test
+        void noticesTheTriggersOfAUserWithoutRights() { // E17
+            GuardSubject next = enforcedByAnotherUser(empty(), "REVOKE ALL, GRANT OPTION FROM %s", "('a', 0)");
+
+            assertFails(next.verifySchema(), Kind.PERMANENT, "call enforce again");
+        }
+
+        @Test
+        void replacesTheTriggersOfAnotherUserOnAnEmptyTable() { // E17
+            GuardSubject next = enforcedByAnotherUser(empty(), "DROP USER %s");
+
+            await(Flux.range(0, 3).flatMap(each -> next.enforce("stock", "sku")).then());
+
+            assertThat(await(next.update("a", token, "INSERT INTO stock VALUES ('a', 0)")))
+                    .isOne();
+        }
+
+        @Test
+        void keepsTheWorkingTriggersOfAnotherUser() { // E17
+            MySqlGuardDatabase own = empty();
+            GuardSubject next = enforcedByAnotherUser(own, "SHOW GRANTS FOR %s", "('a', 0)");
+            List<String> triggers = own.root().execute(TRIGGERS);
+
+            await(next.enforce("stock", "sku").then(next.verifySchema()));
+
+            assertThat(own.root().execute(TRIGGERS)).isEqualTo(triggers);
+        }
+
+        /** Returns root's guard, after the change to the user who has enforced the table {@code stock}. */
+        private GuardSubject enforcedByAnotherUser(MySqlGuardDatabase own, String change, String... rows) {
+            GuardSubject next = opened(own.owner(), Map.of());
+            await(next.createSchema().then(next.advance("a", token)));
+            own.execute("CREATE TABLE stock (sku VARCHAR(9) PRIMARY KEY, amount INT)");
+            Stream.of(rows).forEach(row -> own.execute("INSERT INTO stock VALUES " + row));
+            MySqlDatabase user = own.server().newUser(own.user(), "ALL");
+            String account = "'" + user.username() + "'@'%'";
+            own.root().execute("GRANT SUPER ON *.* TO " + account); // for a server with a binary log
+            await(single(new MySqlGuardDatabase(own.server(), user, own.root(), own.url()))
+                    .enforce("stock", "sku"));
+            own.root().execute(change.formatted(account));
+            return next;
         }
 
         @Test

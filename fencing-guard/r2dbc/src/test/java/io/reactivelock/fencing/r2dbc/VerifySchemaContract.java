@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
@@ -103,6 +106,24 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
 
             end.tryEmitEmpty();
             assertThat(await(write)).isEqualTo("done");
+        }
+
+        @ParameterizedTest
+        @ValueSource(strings = {"ORACLE", "EMPTY_STRING_IS_NULL"})
+        void worksInASessionWithAnotherSyntax(String mode) {
+            boolean known = own.server().flavour() == MySqlFlavour.MARIADB;
+            GuardSubject odd = opened(own.owner(), Map.of("sql_mode", known ? mode : "ANSI"));
+            own.execute("CREATE TABLE stock (sku VARCHAR(9) PRIMARY KEY)");
+
+            await(odd.createSchema().then(odd.enforce("stock", "sku")));
+
+            assertThat(await(odd.highestToken("a"))).isNull();
+            await(odd.advance("a", first));
+            assertThat(await(odd.update("a", first, "INSERT INTO stock VALUES ('a')")))
+                    .isOne();
+            await(odd.fenceOff("a", first.value()).then(odd.lift("stock")));
+            assertStale(odd.advance("a", first), first.value());
+            assertThat(await(connect(odd).text("SELECT @@sql_mode"))).contains(known ? mode : "ANSI");
         }
 
         @Test

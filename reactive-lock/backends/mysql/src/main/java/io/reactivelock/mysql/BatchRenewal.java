@@ -38,8 +38,12 @@ final class BatchRenewal {
     /**
      * The time since the start of the statement. Without it, a batch that has waited for one row would end the other
      * leases earlier than a later renewal has confirmed. (B4)
+     *
+     * <p>Both times are local, and summer time shifts them by a multiple of 15 minutes. The remainder drops that shift.
+     * It is taken between -1 and 14 minutes, so that a small backward step of the clock counts as no wait.
      */
-    private static final String WAITED = "GREATEST(0, TIMESTAMPDIFF(MICROSECOND, NOW(6), SYSDATE(6)))";
+    private static final String WAITED =
+            "GREATEST(0, MOD(TIMESTAMPDIFF(MICROSECOND, NOW(6), SYSDATE(6)) + 86460000000, 900000000) - 60000000)";
 
     private static final BinaryOperator<Renewal> LONGER =
             BinaryOperator.maxBy(Comparator.comparing(Renewal::leaseTime));

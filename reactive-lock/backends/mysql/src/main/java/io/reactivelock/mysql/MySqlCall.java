@@ -62,12 +62,20 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
         int copied = 0;
         for (Object parameter : parameters) {
             int placeholder = sql.indexOf('?', copied);
-            text.append(sql, copied, placeholder).append(parameter instanceof byte[] ? "UNHEX(?)" : "?");
+            text.append(sql, copied, placeholder).append(placeholder(parameter));
             values.add(parameter instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : parameter);
             copied = placeholder + 1;
         }
         return SqlValues.bound(
                 connection, text.append(sql, copied, sql.length()).toString(), values);
+    }
+
+    private static String placeholder(Object parameter) {
+        if (parameter instanceof byte[] bytes) {
+            // MariaDB's mode EMPTY_STRING_IS_NULL reads an empty parameter as NULL
+            return bytes.length == 0 ? "COALESCE(UNHEX(?), X'')" : "UNHEX(?)";
+        }
+        return "?";
     }
 
     static <T> Mono<List<T>> read(Statement statement, Function<? super Readable, T> reader) {

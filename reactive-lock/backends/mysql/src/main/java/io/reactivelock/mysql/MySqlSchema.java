@@ -76,7 +76,7 @@ final class MySqlSchema {
     /** Removes the comments, in which a driver could take a quote or a question mark for SQL. */
     private static Stream<Definition> definitions(String script) {
         String text = SqlValues.script(MySqlSchema.class.getResourceAsStream(script), script)
-                .replaceAll("-- .*", "");
+                .replaceAll("(--|#) .*", "");
         return CREATE.matcher(text).results().map(found -> new Definition(found.group(1), found.group()));
     }
 

@@ -5,7 +5,14 @@
 -- number. The script has no functions, because an ordinary user cannot create one while the binary log is on.
 --
 -- Times are microseconds since 1970 in UTC, so no time zone matters. Names are bytes, so no collation matters.
+--
+-- A procedure keeps the sql_mode of its creation, so the script sets one and restores that of the session. Liquibase
+-- does not know DELIMITER: with stripComments, it takes the lines between the hash signs for a comment.
+# /*
 DELIMITER //
+# */
+SET @reactive_lock_mode = @@session.sql_mode, @@session.sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'
+//
 
 -- One row per lock name, held or free. A lock is held until held_until; a release sets that to the current time.
 CREATE TABLE IF NOT EXISTS reactive_lock (
@@ -311,7 +318,10 @@ BEGIN
     CALL reactive_lock_begin_1();
     BEGIN
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN ROLLBACK AND NO CHAIN NO RELEASE; RESIGNAL; END;
+        -- The quotes keep Liquibase from stripping the comment between them, which MariaDB executes.
+        # '
         /*M! SET STATEMENT sql_safe_updates = 0 FOR */
+        # '
         DELETE reactive_lock FROM (
             SELECT name FROM reactive_lock WHERE held_until < v_before AND token + (tokens - 1) < v_before
             LIMIT p_limit FOR UPDATE SKIP LOCKED
@@ -330,4 +340,8 @@ BEGIN
 END
 //
 
+SET @@session.sql_mode = @reactive_lock_mode
+//
+# /*
 DELIMITER ;
+# */

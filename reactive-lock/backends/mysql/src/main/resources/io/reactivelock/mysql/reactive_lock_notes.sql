@@ -1,5 +1,9 @@
 -- Creates the table and procedures of notes. Run it after reactive_lock.sql, which explains the conventions.
+# /*
 DELIMITER //
+# */
+SET @reactive_lock_mode = @@session.sql_mode, @@session.sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'
+//
 
 -- Notes that holders leave for any client to read. They are independent of the lock; the token alone orders them.
 CREATE TABLE IF NOT EXISTS reactive_lock_note (
@@ -57,4 +61,8 @@ BEGIN
 END
 //
 
+SET @@session.sql_mode = @reactive_lock_mode
+//
+# /*
 DELIMITER ;
+# */

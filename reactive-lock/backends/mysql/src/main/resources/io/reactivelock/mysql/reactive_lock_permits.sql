@@ -1,5 +1,9 @@
 -- Creates the tables and procedures of permits. Run it after reactive_lock.sql, which explains the conventions.
+# /*
 DELIMITER //
+# */
+SET @reactive_lock_mode = @@session.sql_mode, @@session.sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'
+//
 
 -- One row per name that has been used for permits. A procedure locks this row before it changes the name's permits.
 CREATE TABLE IF NOT EXISTS reactive_lock_limit (
@@ -223,4 +227,8 @@ BEGIN
 END
 //
 
+SET @@session.sql_mode = @reactive_lock_mode
+//
+# /*
 DELIMITER ;
+# */

@@ -2,7 +2,11 @@
 --
 -- A revocation replaces a holder by its stand-in, and tells the holder's client of the loss. A stand-in claims no
 -- hand-off, so its expiry must not count against the waiters of that client.
+# /*
 DELIMITER //
+# */
+SET @reactive_lock_mode = @@session.sql_mode, @@session.sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'
+//
 
 -- Revokes the grant of p_holder whose highest token is p_token. Returns 1 if p_stand_in has this grant, or else 0.
 CREATE PROCEDURE IF NOT EXISTS reactive_lock_revoke_1(
@@ -106,4 +110,8 @@ BEGIN
 END
 //
 
+SET @@session.sql_mode = @reactive_lock_mode
+//
+# /*
 DELIMITER ;
+# */

@@ -17,6 +17,8 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
+import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.MySqlDatabase;
@@ -32,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 
 /** The schema, the stored names, and the cleanup. */
@@ -88,6 +92,41 @@ class MySqlStorageTest {
             assertThat(Long.parseLong(fixture.query("SELECT held_until FROM reactive_lock WHERE name = 'b'")))
                     .isGreaterThanOrEqualTo(
                             waitedUntil + batch.get(1).leaseTime().toMillis() * 1_000);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3_600, -3_600, 1_800})
+    @DisplayName("B4: a change of summer time during a renewal does not count as a wait")
+    void renewsAcrossSummerTime(int shift) {
+        // The statements of these sessions began a minute ago, and local time has shifted since.
+        long began = Long.parseLong(fixture.query("SELECT UNIX_TIMESTAMP()")) - 60 - shift;
+        try (MySqlFixture shifted = new MySqlFixture(MYSQL.server(), MySqlFixture.DRIVER, "SET timestamp = " + began)) {
+            Renewal due = renewal("a", holder());
+            shifted.tryAcquire("a", due.holder());
+
+            assertThat(get(shifted.backend.renew(List.of(due)).next())).isInstanceOf(RenewalResult.Renewed.class);
+
+            long end = Long.parseLong(shifted.query("SELECT held_until DIV 1000000 FROM reactive_lock"));
+            assertThat(end - began - due.leaseTime().toSeconds()).isBetween(60L, 840L);
+        }
+    }
+
+    @Test
+    @DisplayName("empty notes and prefixes work in a session that takes an empty string for NULL")
+    void emptyStrings() {
+        String mode = "SET sql_mode = 'STRICT_ALL_TABLES' /*M! , sql_mode = 'EMPTY_STRING_IS_NULL' */";
+        try (MySqlFixture odd = new MySqlFixture(MYSQL.server(), MySqlFixture.DRIVER, mode)) {
+            LockNotes notes = odd.backend.notes().orElseThrow();
+            LockDirectory directory = odd.backend.directory().orElseThrow();
+            odd.tryAcquire("a", holder());
+
+            assertThat(get(notes.write("a", 1, "", MySqlFixture.LEASE).then(notes.read("a")))
+                            .text())
+                    .isEmpty();
+            assertThat(get(directory.inspect("a")).name()).isEqualTo("a");
+            assertThat(get(directory.listing().orElseThrow().list("", null)).locks())
+                    .hasSize(1);
         }
     }
 

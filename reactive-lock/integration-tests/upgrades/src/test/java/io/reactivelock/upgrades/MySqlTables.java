@@ -45,7 +45,7 @@ record MySqlTables(MySqlDatabase database) {
                         + " WHERE routine_schema = DATABASE()");
         // createSchema() removes the comments of a script
         return definitions.stream()
-                .map(text -> text.replaceAll("-- .*", "").replaceAll("\\s+", " "))
+                .map(text -> text.replaceAll("(--|#) .*", "").replaceAll("\\s+", " "))
                 .toList();
     }
 

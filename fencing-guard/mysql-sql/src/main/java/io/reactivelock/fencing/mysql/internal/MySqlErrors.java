@@ -135,7 +135,7 @@ public final class MySqlErrors {
 
     /** Explains a missing right to create or drop triggers. */
     public Throwable ofTriggers(String what, Throwable error) {
-        return Set.of(1142, 1227, 1419).contains(numbers.applyAsInt(error))
+        return lacksTriggerRight(error)
                 ? failed(
                         what,
                         Kind.PERMANENT,
@@ -177,6 +177,27 @@ public final class MySqlErrors {
     /** Tells whether {@link MySqlTriggers#probeRight} has found the right. */
     public boolean isUnknownColumn(Throwable error) {
         return numbers.applyAsInt(error) == 1054;
+    }
+
+    /** Tells whether the user may not create or drop a trigger. */
+    public boolean lacksTriggerRight(Throwable error) {
+        return Set.of(1142, 1227, 1419).contains(numbers.applyAsInt(error));
+    }
+
+    /** Tells whether the server has rejected a statement, and the session goes on. */
+    public boolean isRejection(Throwable error) {
+        int number = numbers.applyAsInt(error);
+        return number != NONE && (number == 1290 || number == 1836 || !endsConnection(error));
+    }
+
+    /** Tells whether the triggers of an enforced table have run, and have rejected a write. */
+    public boolean isUnguarded(Throwable error) {
+        return numbers.applyAsInt(error) == UNGUARDED;
+    }
+
+    /** Tells whether a trigger could not run, because its definer is missing or lacks a right. */
+    public boolean isOfDefiner(Throwable error) {
+        return Set.of(1044, 1045, 1142, 1143, 1370, 1449, 1698).contains(numbers.applyAsInt(error));
     }
 
     /** Tells whether DDL failed because another session has just created or dropped the same object. */

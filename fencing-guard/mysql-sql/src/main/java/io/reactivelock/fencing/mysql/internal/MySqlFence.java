@@ -28,8 +28,9 @@ public final class MySqlFence {
     /** The reply of {@link #highestToken} on a replica. */
     public static final String READ_ONLY = "read-only";
 
+    /** Has no empty literal, which MariaDB's mode EMPTY_STRING_IS_NULL reads as NULL. */
     private static final String HIGHEST = "SELECT IF(@@innodb_read_only OR CONCAT(@@read_only) NOT IN ('0', 'OFF'), '"
-            + READ_ONLY + "', COALESCE(MAX(CONCAT(token, '@', LOWER(HEX(holder)))), ''))"
+            + READ_ONLY + "', COALESCE(MAX(CONCAT(token, '@', LOWER(HEX(holder)))), SPACE(0)))"
             + " FROM fencing_guard WHERE resource = UNHEX(?)";
 
     private final int lockSeconds;

@@ -26,10 +26,10 @@ public final class MySqlOperations {
             "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " LOCK IN SHARE MODE";
 
     private static final String REMEMBER =
-            "UPDATE fencing_guard_operation SET result = CONVERT(UNHEX(?) USING utf8mb4)" + OF_ID;
+            "UPDATE fencing_guard_operation SET result = CONVERT(COALESCE(UNHEX(?), X'') USING utf8mb4)" + OF_ID;
 
     private static final String TRUNCATED =
-            "SELECT 1 FROM fencing_guard_operation" + OF_ID + " AND COALESCE(LENGTH(result), 0) < ?";
+            "SELECT 1 FROM fencing_guard_operation" + OF_ID + " AND COALESCE(OCTET_LENGTH(result), 0) < ?";
 
     /** Skips locked rows, so that it waits neither for a running operation nor for a concurrent call. */
     private static final String FORGET = """

@@ -26,6 +26,9 @@ public final class MySqlSchema {
             + " UNION ALL SELECT CONVERT(ROUTINE_NAME USING utf8mb4) FROM information_schema.ROUTINES"
             + " WHERE ROUTINE_SCHEMA = DATABASE() AND ROUTINE_NAME LIKE 'fencing%' AND ROUTINE_TYPE = 'PROCEDURE'";
 
+    /** Precedes the creation of objects. A procedure keeps this mode, whatever the mode of its caller. */
+    public static final String MODE = "SET @@session.sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";
+
     private static final String SCRIPT = "/io/reactivelock/fencing/mysql/fencing_guard.sql";
     private static final Pattern OBJECT =
             Pattern.compile("^CREATE \\w+ IF NOT EXISTS (\\w+).*?(?=^//$)", Pattern.MULTILINE | Pattern.DOTALL);
@@ -41,7 +44,7 @@ public final class MySqlSchema {
 
     /**
      * Returns the statements that create the objects missing from the reply of {@link #EXISTING}. Send them in
-     * auto-commit, ignore an error that {@link MySqlErrors#isAlreadyDone}, and {@link #verify} the result.
+     * auto-commit after {@link #MODE}, ignore an error that {@link MySqlErrors#isAlreadyDone}, and {@link #verify} the result.
      */
     public List<String> create(Collection<String> existing) {
         return missing(existing).stream().map(OBJECTS::get).toList();
@@ -68,7 +71,7 @@ public final class MySqlSchema {
     private static Map<String, String> read() {
         try (InputStream script = Objects.requireNonNull(MySqlSchema.class.getResourceAsStream(SCRIPT), SCRIPT)) {
             Map<String, String> objects = new LinkedHashMap<>();
-            Matcher object = OBJECT.matcher(new String(script.readAllBytes(), UTF_8).replaceAll("(?m)^ *--.*\\R", ""));
+            Matcher object = OBJECT.matcher(new String(script.readAllBytes(), UTF_8).replaceAll(" *-- .*", ""));
             while (object.find()) {
                 // MySQL before 8.0.29 has no IF NOT EXISTS for procedures
                 objects.put(object.group(1), object.group().replace("PROCEDURE IF NOT EXISTS", "PROCEDURE"));

@@ -72,6 +72,11 @@ public record MySqlTable(String database, String name) {
 
     /** Returns a condition with two parameters: the database and the name. */
     static String isNamed(String databaseColumn, String nameColumn) {
-        return databaseColumn + " = COALESCE(NULLIF(?, ''), DATABASE()) AND " + nameColumn + " = ?";
+        return isDatabase(databaseColumn) + " AND " + nameColumn + " = ?";
+    }
+
+    /** Returns a condition with one parameter: the database, or an empty text for that of the session. */
+    static String isDatabase(String column) {
+        return column + " = COALESCE(NULLIF(?, ''), DATABASE())";
     }
 }

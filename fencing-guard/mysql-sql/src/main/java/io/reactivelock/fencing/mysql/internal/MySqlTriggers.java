@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * {@code @fencing_guard_check}, which is new in each transaction. (E17)
  *
  * <p>MySQL cannot replace a trigger. A name therefore contains a hash of the definition, and new triggers are created
- * before old ones are dropped. Immutable.
+ * before old ones are dropped. A replacement with the same definition has a random suffix. Immutable.
  */
 public final class MySqlTriggers {
     /** Replies with the database of the fences. */
@@ -33,6 +33,21 @@ public final class MySqlTriggers {
     public static final String TABLES =
             "SELECT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
                     + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'";
+
+    /** Precedes DDL on triggers. MariaDB's mode ORACLE has another syntax; the modes that it implies stay. */
+    public static final String MODE = "SET @@session.sql_mode = REPLACE(@@session.sql_mode, 'ORACLE', 'ANSI_QUOTES')";
+
+    /**
+     * Replies with a row for each of the guard's triggers that another user has defined: the table, the definer, and a
+     * column that an UPDATE may set. The column is null unless the trigger is that for UPDATE.
+     */
+    private static final String OF_OTHERS = "SELECT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4),"
+            + " CONVERT(DEFINER USING utf8mb4), IF(EVENT_MANIPULATION = 'UPDATE',"
+            + " (SELECT CONVERT(MIN(COLUMN_NAME) USING utf8mb4) FROM information_schema.COLUMNS WHERE "
+            + MySqlTable.isDatabase("TABLE_SCHEMA")
+            + " AND TABLE_NAME = EVENT_OBJECT_TABLE AND COALESCE(LENGTH(GENERATION_EXPRESSION), 0) = 0), NULL)"
+            + " FROM information_schema.TRIGGERS WHERE TRIGGER_NAME LIKE '" + PREFIX + "%'"
+            + " AND NOT (HEX(DEFINER) <=> HEX(CURRENT_USER())) AND " + MySqlTable.isDatabase("EVENT_OBJECT_SCHEMA");
 
     private static final Map<String, List<String>> ROWS_OF_EVENT =
             Map.of("INSERT", List.of("NEW"), "UPDATE", List.of("OLD", "NEW"), "DELETE", List.of("OLD"));
@@ -81,6 +96,25 @@ public final class MySqlTriggers {
                 List.of(table.database(), table.name()));
     }
 
+    /** Returns the call that replies with the triggers of other users, in the session's database. */
+    public static FenceCall ofOthers(String what) {
+        return new FenceCall(what, OF_OTHERS, 0, List.of("", ""));
+    }
+
+    /** Returns the call that replies with the triggers of other users on a table. */
+    public static FenceCall ofOthers(String what, MySqlTable table) {
+        return new FenceCall(
+                what,
+                OF_OTHERS + " AND EVENT_OBJECT_TABLE = ?",
+                0,
+                List.of(table.database(), table.database(), table.name()));
+    }
+
+    /** Returns an UPDATE that changes no value, and fires the table's trigger for up to that number of rows. */
+    public static String touch(MySqlTable table, String column, int rows) {
+        return "UPDATE " + table.sql() + " SET " + quoted(column) + " = " + quoted(column) + " LIMIT " + rows;
+    }
+
     /**
      * Returns a statement that always fails: for a missing right, or else for an unknown column. A user without the
      * right sees no triggers, and would take an enforced table for lifted.
@@ -100,16 +134,33 @@ public final class MySqlTriggers {
     /** Returns the statements that turn the existing triggers into the wanted ones. */
     public List<String> install(List<String> existing) {
         Stream<String> creations = wanted.entrySet().stream()
-                .filter(trigger -> !existing.contains(trigger.getKey()))
+                .filter(trigger -> !isAmong(existing, trigger.getKey()))
                 .map(trigger -> "CREATE TRIGGER " + table.beside(trigger.getKey()) + trigger.getValue());
-        List<String> outdated =
-                existing.stream().filter(name -> !wanted.containsKey(name)).toList();
+        List<String> outdated = existing.stream()
+                .filter(name -> wanted.keySet().stream().noneMatch(name::startsWith))
+                .toList();
         return Stream.concat(creations, drop(table, outdated).stream()).toList();
+    }
+
+    /**
+     * Returns the statements that replace all existing triggers with those of this user. Each session drops only
+     * triggers that are older than its own, so concurrent replacements never leave the table without any.
+     */
+    public List<String> replace(List<String> existing) {
+        // a name has at most 64 characters
+        String suffix = UUID.randomUUID().toString().substring(0, 6);
+        Stream<String> creations = wanted.entrySet().stream()
+                .map(trigger -> "CREATE TRIGGER " + table.beside(trigger.getKey() + suffix) + trigger.getValue());
+        return Stream.concat(creations, drop(table, existing).stream()).toList();
+    }
+
+    private static boolean isAmong(List<String> existing, String name) {
+        return existing.stream().anyMatch(each -> each.startsWith(name));
     }
 
     /** Throws unless the table has the wanted triggers. */
     public void verify(String what, List<String> existing) {
-        if (!existing.containsAll(wanted.keySet())) {
+        if (!wanted.keySet().stream().allMatch(name -> isAmong(existing, name))) {
             throw new FencingGuardException(
                     Kind.PERMANENT,
                     what + ": another session has dropped the triggers, or a renamed table still has their names;"

@@ -95,7 +95,9 @@ enum SqlSchema {
     static Mono<Boolean> existsForGuard(R2dbcFencingGuard guard) {
         return guard.verifySchema()
                 .thenReturn(true)
-                .onErrorResume(GUARD::isMissing, failure -> Mono.just(!isGuardAbsent(failure)));
+                .onErrorResume(GUARD::isMissing, failure -> Mono.just(!isGuardAbsent(failure)))
+                // broken triggers in MySQL, which only a guard can repair
+                .onErrorReturn(failure -> String.valueOf(failure.getMessage()).endsWith("call enforce again"), true);
     }
 
     /** Only logs the error of a check, because the database may recover a moment later. */
