@@ -582,6 +582,7 @@
           <systemPropertyVariables>
             <consumers.fetched>${settings.localRepository}</consumers.fetched>
             <consumers.maven>${maven.home}</consumers.maven>
+            <consumers.relocation>${project.basedir}/../../../vertx-adapter/mutiny-relocation/target/.flattened-pom.xml</consumers.relocation>
             <consumers.target>${project.build.directory}</consumers.target>
             <consumers.version>${project.version}</consumers.version>
             <aws-sdk.version>${aws-sdk.version}</aws-sdk.version>
@@ -610,25 +611,6 @@
             <goals>
               <goal>install</goal>
             </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- a dependency on a relocation would install its target only -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-install-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>relocation</id>
-            <phase>pre-integration-test</phase>
-            <goals>
-              <goal>install-file</goal>
-            </goals>
-            <configuration>
-              <file>../../../vertx-adapter/mutiny-relocation/target/.flattened-pom.xml</file>
-              <pomFile>../../../vertx-adapter/mutiny-relocation/target/.flattened-pom.xml</pomFile>
-              <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
-            </configuration>
           </execution>
         </executions>
       </plugin>

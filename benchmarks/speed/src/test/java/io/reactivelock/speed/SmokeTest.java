@@ -45,6 +45,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -107,13 +108,26 @@ class SmokeTest {
         assertThat(log).content().contains("No benchmarks to run");
     }
 
+    @Test
+    void freeCyclesMeasureTheirKeys() {
+        assertMeasuresItsKeys("free-cycle");
+    }
+
     /** The waiters have their own test, because their question always takes minutes. */
     @ParameterizedTest
-    @ValueSource(strings = {"free-cycle", "hot-key", "permits", "adapter", "etcd", "zookeeper", "spring", "database"})
+    @ValueSource(strings = {"hot-key", "permits", "adapter", "etcd", "zookeeper", "spring", "database"})
+    @EnabledIfSystemProperty(
+            named = "reactivelock.long",
+            matches = "true",
+            disabledReason = "a long form: add -Dreactivelock.long=true")
     void everyThroughputBenchmarkMeasuresItsKeys(String name) {
         if (name.equals("etcd")) {
             EtcdServer.missingExecutable().ifPresent(Assumptions::abort);
         }
+        assertMeasuresItsKeys(name);
+    }
+
+    private void assertMeasuresItsKeys(String name) {
         Question question = SpeedRun.QUESTIONS.stream()
                 .filter(one -> one.name().equals(name))
                 .findFirst()
@@ -124,6 +138,10 @@ class SmokeTest {
 
     @ParameterizedTest
     @EnumSource
+    @EnabledIfSystemProperty(
+            named = "reactivelock.long",
+            matches = "true",
+            disabledReason = "a long form: add -Dreactivelock.long=true")
     void mySqlAndMariaDbMeasureTheirKeysAndCountStatements(MySqlFlavour flavour) {
         flavour.missingExecutable().ifPresent(Assumptions::abort);
 
@@ -138,6 +156,10 @@ class SmokeTest {
     }
 
     @Test
+    @EnabledIfSystemProperty(
+            named = "reactivelock.long",
+            matches = "true",
+            disabledReason = "a long form: add -Dreactivelock.long=true")
     void delayedWritesPassTheProxy() {
         QuestionResult answer = ask(new FencedQuestion());
 

@@ -6,6 +6,7 @@ import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The guard on the other combinations of server and R2DBC driver. */
@@ -15,7 +16,12 @@ class OtherDriversTest {
         return database.r2dbcMariadbUrl() + "&useServerPrepStmts=true";
     }
 
+    /** This server and this driver each have a run in another pair. */
     @Nested
+    @EnabledIfSystemProperty(
+            named = "reactivelock.long",
+            matches = "true",
+            disabledReason = "a long form: add -Dreactivelock.long=true")
     class MariaDbWithMySqlDriver extends R2dbcOnMySql {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
