@@ -140,6 +140,18 @@ class VertxContextTest {
         assertThat(item).isEqualTo("done");
     }
 
+    @Test
+    void anEventLoopCanAwaitItsCall() {
+        await(holder.release());
+        Uni<String> elsewhere = Uni.createFrom().item("done").emitOn(task -> new Thread(task).start());
+        Uni<String> one = locks.withLock(REQUEST, lease -> elsewhere);
+        Multi<String> many = locks.withLockMany(REQUEST, lease -> elsewhere.toMulti());
+
+        assertThat(on(request, () -> await(one))).isEqualTo("done");
+        assertThat(on(request, () -> one.await().asOptional().atMost(PATIENCE))).contains("done");
+        assertThat(on(request, () -> many.subscribe().asStream().toList())).containsExactly("done");
+    }
+
     private Uni<Object> endless() {
         working.complete(null);
         return Uni.createFrom().nothing().onCancellation().invoke(() -> note("cancel"));

@@ -2,6 +2,8 @@ package io.reactivelock.mutiny.internal;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.infrastructure.Infrastructure;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -12,11 +14,14 @@ import reactor.util.context.Context;
 
 /**
  * The place where a call was subscribed. On the context of a Vert.x event loop, the call's work and its result return
- * to that context, which Hibernate Reactive and the request scope of Quarkus need. Elsewhere no thread changes.
+ * to that context, which Hibernate Reactive and the request scope of Quarkus need. Elsewhere, and under
+ * {@code await()}, no thread changes.
  */
 public final class Caller {
     private static final boolean HAS_VERTX = hasVertx();
     private static final Caller ANYWHERE = new Caller(null);
+    private static final Set<String> BLOCKING =
+            Set.of("io.smallrye.mutiny.operators.uni.UniBlockingAwait", "io.smallrye.mutiny.helpers.BlockingIterable");
 
     private final @Nullable EventLoop loop;
 
@@ -82,7 +87,17 @@ public final class Caller {
 
     private static Caller current() {
         EventLoop loop = HAS_VERTX ? EventLoop.current() : null;
-        return loop == null ? ANYWHERE : new Caller(loop);
+        return loop == null || isAwaited() ? ANYWHERE : new Caller(loop);
+    }
+
+    /**
+     * Tells whether the subscriber is about to block this thread, so that no signal could return to it. Only the stack
+     * shows that. Quarkus refuses to block an event loop, and so skips the search.
+     */
+    private static boolean isAwaited() {
+        return Infrastructure.canCallerThreadBeBlocked()
+                && StackWalker.getInstance()
+                        .walk(frames -> frames.anyMatch(frame -> BLOCKING.contains(frame.getClassName())));
     }
 
     private static boolean hasVertx() {
