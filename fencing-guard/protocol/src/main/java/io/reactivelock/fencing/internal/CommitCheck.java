@@ -5,6 +5,7 @@ import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -30,6 +31,15 @@ interface CommitCheck {
      * @param isPlain whether the driver's begin would only begin, without any setting
      */
     Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit);
+
+    /** Locks the fences and passes the guard, as an enforced table demands. */
+    Mono<Void> pass(Map<String, FencingToken> tokens);
+
+    /** Runs a check ahead of an application's statement, and completes when that statement may follow. */
+    Mono<Void> ahead(Mono<Void> check);
+
+    /** Tells whether an enforced table has rejected a statement. */
+    boolean isUnguarded(Throwable error);
 
     /** Prepares a check that the application asks for. */
     Mono<Void> beforeOwnCheck();

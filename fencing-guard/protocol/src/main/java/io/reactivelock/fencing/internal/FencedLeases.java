@@ -51,8 +51,7 @@ public final class FencedLeases<C> {
      *
      * @param scope an object that it shares with the transactions inside it, or null
      */
-    record Holding(
-            Gate gate, SqlSession<?> session, @Nullable Object scope) {}
+    record Holding(Gate gate, @Nullable Object scope) {}
 
     /** Starts the records, for an application whose connections check them. */
     public void use() {
@@ -77,7 +76,7 @@ public final class FencedLeases<C> {
     void hold(FencingToken token, Gate gate) {
         Fenced<C> fenced = isUsed ? advanced.get(token) : null;
         if (fenced != null) {
-            fenced.holding = new Holding(gate, gate.session(), null);
+            fenced.holding = new Holding(gate, null);
         }
     }
 
@@ -113,7 +112,7 @@ public final class FencedLeases<C> {
 
     /**
      * Tells whether a statement names an enforced table, or calls a procedure that can write one. Asks the database
-     * once, because a migration can have enforced a table.
+     * at first, and again after an enforced table has rejected a write.
      */
     Mono<Boolean> mayWriteEnforcedTable(String sql, Link<?> link, Sql enforcedTables) {
         Predicate<String> known = namesEnforcedTable;
@@ -154,6 +153,15 @@ public final class FencedLeases<C> {
 
         FencingGuardOptions options() {
             return guard().transactions().options();
+        }
+
+        /** Tells whether one of the leases was released or lost. */
+        public boolean hasEnded() {
+            return context.stream()
+                    .anyMatch(entry -> entry.getValue() instanceof Lease lease
+                            && lease.token().lock() != null
+                            && leases.containsKey(lease.token())
+                            && lease.remaining().isZero());
         }
 
         /** Returns the next transaction on a connection. */

@@ -2,6 +2,8 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -24,6 +26,7 @@ public final class Gate {
     private volatile boolean isRevoked;
     private volatile @Nullable FencingGuardException misuse;
     private volatile @Nullable Throwable failure;
+    private volatile Consumer<Throwable> onFailure = error -> {};
 
     /**
      * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
@@ -114,6 +117,22 @@ public final class Gate {
     /** Returns the error that has doomed the transaction. It is the cause of each later error. */
     public @Nullable Throwable failure() {
         return failure;
+    }
+
+    /** Sets the listener for the errors of the work's requests. */
+    void whenFailed(Consumer<Throwable> listener) {
+        onFailure = listener;
+    }
+
+    /** Notes the error of a request. Returns its reason, if the server only complains about an aborted transaction. */
+    public Throwable failed(Throwable error) {
+        onFailure.accept(error);
+        return Objects.requireNonNullElse(failure, error);
+    }
+
+    /** Tells whether no request is running. */
+    public synchronized boolean isIdle() {
+        return running == 0;
     }
 
     public boolean isRevoked() {

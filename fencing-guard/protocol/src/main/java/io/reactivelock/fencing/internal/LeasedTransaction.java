@@ -46,6 +46,14 @@ public final class LeasedTransaction<C> {
         this.link = chain.guard().transactions().ofCaller(connection);
         this.gate = new Gate(what, link.session(), false);
         this.statements = chain.guard().fences().commitCheck(link, what);
+        gate.whenFailed(this::learnFrom);
+    }
+
+    /** Another process can have enforced a table since this one asked. */
+    private void learnFrom(Throwable error) {
+        if (statements.isUnguarded(error)) {
+            chain.all.forgetEnforcedTables();
+        }
     }
 
     /** Returns the gate of the application's requests. The commit and the rollback revoke it. */
@@ -76,7 +84,8 @@ public final class LeasedTransaction<C> {
     }
 
     /**
-     * Locks the fences now, except those that an outer transaction holds. A rejection dooms this transaction.
+     * Locks the fences now, except those that an outer transaction holds. A rejection dooms this transaction. The
+     * check is a request of its own at the gate, because its caller need not wait for the reply.
      *
      * @param again whether to check a fence that this transaction has locked before
      */
@@ -96,7 +105,7 @@ public final class LeasedTransaction<C> {
             Gate.Request request = tokens.isEmpty() ? null : gate.tryAdmit();
             return request == null
                     ? Mono.empty()
-                    : own(holding(tokens.values(), chain.guard().fences().check(link, tokens)))
+                    : own(holding(tokens.values(), statements.pass(tokens)))
                             .doOnError(gate::doom)
                             .onErrorComplete()
                             .doOnTerminate(request::end);
@@ -113,7 +122,7 @@ public final class LeasedTransaction<C> {
             for (FencingToken token : tokens) {
                 FencedLeases.Fenced<C> fenced = token.lock() == null ? null : chain.leases.get(token);
                 if (fenced != null) {
-                    fenced.holding = new FencedLeases.Holding(gate, link.session(), scope);
+                    fenced.holding = new FencedLeases.Holding(gate, scope);
                 }
             }
         });
@@ -131,7 +140,8 @@ public final class LeasedTransaction<C> {
             case WRITE ->
                 chain.all
                         .mayWriteEnforcedTable(statement.sql().toString(), link, statements.enforcedTables())
-                        .flatMap(isEnforced -> isEnforced ? early(false).then(unlessDoomed) : Mono.empty());
+                        .flatMap(isEnforced ->
+                                isEnforced ? statements.ahead(early(false)).then(unlessDoomed) : Mono.empty());
             // on PostgreSQL, the check of the commit would skip a transaction that is yet to write
             case COMMITTING -> early(true).then(unlessDoomed).then(checkOthers());
         };
@@ -216,7 +226,8 @@ public final class LeasedTransaction<C> {
                 if (request != null) {
                     borrowed.add(request);
                 }
-                SqlSession<?> holder = other == null || request == null ? null : other.session();
+                SqlSession<?> holder =
+                        other == null || request == null ? null : other.gate().session();
                 claims.add(new CommitCheck.Claim(FencedLeases.name(token), token, holder));
             });
             return step.apply(claims).doFinally(end -> borrowed.forEach(Gate.Request::end));

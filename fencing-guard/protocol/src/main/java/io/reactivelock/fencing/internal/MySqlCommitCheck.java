@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.mysql.internal.MySqlArguments;
@@ -10,6 +11,7 @@ import io.reactivelock.fencing.mysql.internal.MySqlTriggers;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -63,6 +65,22 @@ final class MySqlCommitCheck implements CommitCheck {
         return (skipsDriver ? Mono.empty() : ofDriver)
                 .then(send(OPEN + MySqlArguments.seconds(idleLimit) + ")"))
                 .then();
+    }
+
+    @Override
+    public Mono<Void> pass(Map<String, FencingToken> tokens) {
+        return fences.check(link, tokens);
+    }
+
+    /** A failed check leaves the transaction open, so the statement waits for the reply. */
+    @Override
+    public Mono<Void> ahead(Mono<Void> check) {
+        return check;
+    }
+
+    @Override
+    public boolean isUnguarded(Throwable error) {
+        return errors.isUnguarded(error);
     }
 
     /** A savepoint exists only in the checked transaction, so the commit can tell that one from a later one. */

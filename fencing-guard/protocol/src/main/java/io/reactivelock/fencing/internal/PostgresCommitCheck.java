@@ -2,25 +2,35 @@ package io.reactivelock.fencing.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /**
  * The check at the commit on PostgreSQL. It travels in one text with COMMIT, and the server skips it if the transaction
  * has written nothing. A shared lock lets the transactions of one holder commit side by side.
  */
-record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions options, String what)
+record PostgresCommitCheck(
+        Link<?> link, PostgresFences fences, PostgresDialect dialect, FencingGuardOptions options, String what)
         implements CommitCheck {
+    private static final Pattern PARAMETER = Pattern.compile("\\$(\\d+)");
+
+    /** The SQLSTATEs of the guard's functions, and those of a missing table or function. */
+    private static final Pattern OF_GUARD = Pattern.compile("FG...|42P01|42883");
+
     @Override
     public Sql enforcedTables() {
         return Sql.of("SELECT DISTINCT relname::pg_catalog.text FROM pg_catalog.pg_trigger JOIN pg_catalog.pg_class"
@@ -38,6 +48,26 @@ record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions
     public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit) {
         Mono<Reply> limit = send("SET LOCAL idle_in_transaction_session_timeout = " + idleLimit.toMillis());
         return Link.pipeline(ofDriver, limit).then();
+    }
+
+    /** r2dbc-postgresql sends a statement right behind a plain text, but not behind a call with parameters. */
+    @Override
+    public Mono<Void> pass(Map<String, FencingToken> tokens) {
+        return fences.check(link, tokens, PostgresCommitCheck::asText);
+    }
+
+    /** The statement need not wait for the reply, because a failed check aborts the transaction. */
+    @Override
+    public Mono<Void> ahead(Mono<Void> check) {
+        return Mono.create(sink -> {
+            check.subscribe(null, null, null, Context.of(sink.contextView()));
+            sink.success();
+        });
+    }
+
+    @Override
+    public boolean isUnguarded(Throwable error) {
+        return "FG005".equals(dialect.state(error));
     }
 
     @Override
@@ -67,11 +97,12 @@ record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions
 
     /** The errors of the commit itself stay the driver's, so that the application's framework translates them. */
     private Throwable explain(Throwable error) {
+        FenceErrors errors = dialect.errors();
         return errors.ofUser(what, Stage.OPEN, errors.ofFence(what, error)) instanceof FencingException own
                         && !errors.isLost(error)
-                        && (own instanceof StaleTokenException
-                                || errors.isLockTimeout(own)
-                                || String.valueOf(error.getMessage()).contains("fence"))
+                        && (errors.isLockTimeout(own)
+                                || OF_GUARD.matcher(String.valueOf(dialect.state(error)))
+                                        .matches())
                 ? own
                 : error;
     }
@@ -93,18 +124,34 @@ record PostgresCommitCheck(Link<?> link, FenceErrors errors, FencingGuardOptions
                         claims.stream().map(PostgresCommitCheck::sql).collect(Collectors.joining()));
     }
 
-    /**
-     * The first comparison keeps a stale holder from waiting for its successor, who may wait for its rows. A text of
-     * several statements has no parameters, so the name travels as hexadecimal digits.
-     */
+    /** The first comparison keeps a stale holder from waiting for its successor, who may wait for its rows. */
     private static String sql(Claim claim) {
-        String resource = "pg_catalog.convert_from(pg_catalog.decode('"
-                + HexFormat.of().formatHex(claim.resource().getBytes(UTF_8)) + "', 'hex'), 'UTF8')";
+        String resource = literal(claim.resource());
         return """
                 PERFORM fencing_guard_confirm_2(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
                 PERFORM FROM fencing_guard WHERE resource OPERATOR(pg_catalog.=) %1$s FOR SHARE%4$s;
                 PERFORM fencing_guard_confirm_2(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
                 """.formatted(
                 resource, claim.token().value(), claim.token().holder(), claim.holder() == null ? "" : " SKIP LOCKED");
+    }
+
+    private static Sql asText(FenceCall call) {
+        return Sql.of(PARAMETER
+                .matcher(call.sql())
+                .replaceAll(number ->
+                        "(" + literal(call.parameters().get(Integer.parseInt(number.group(1)) - 1)) + ")"));
+    }
+
+    /** A string travels as hexadecimal digits, which no setting of the session can misread. */
+    private static String literal(Object value) {
+        if (value instanceof Object[] values) {
+            return Arrays.stream(values)
+                    .map(PostgresCommitCheck::literal)
+                    .collect(Collectors.joining(", ", "ARRAY[", "]"));
+        }
+        return value instanceof String text
+                ? "pg_catalog.convert_from(pg_catalog.decode('" + HexFormat.of().formatHex(text.getBytes(UTF_8))
+                        + "', 'hex'), 'UTF8')"
+                : Long.toString(((Number) value).longValue());
     }
 }

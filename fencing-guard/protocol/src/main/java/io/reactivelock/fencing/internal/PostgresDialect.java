@@ -7,6 +7,7 @@ import io.reactivelock.fencing.postgresql.OwnTransaction;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.StandbyWarning;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The errors and the transactions of PostgreSQL. */
@@ -60,6 +61,11 @@ final class PostgresDialect implements Dialect {
                 open,
                 transaction -> confirmed(what, transaction.link().send(commit))
                         .onErrorMap(e -> errors.ofUser(what, Stage.COMMIT, e)));
+    }
+
+    @Nullable
+    String state(Throwable error) {
+        return pool.state(error);
     }
 
     FenceErrors errors() {

@@ -119,19 +119,24 @@ final class PostgresFences implements Fences {
 
     @Override
     public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
-        return check(callers, fence.check(resource, token), List.of(token));
+        return check(callers, fence.check(resource, token), List.of(token), Sql::of);
     }
 
     @Override
     public Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens) {
-        return check(callers, fence.check(tokens), List.copyOf(tokens.values()));
+        return check(callers, tokens, Sql::of);
+    }
+
+    Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens, Function<FenceCall, Sql> form) {
+        return check(callers, fence.check(tokens), List.copyOf(tokens.values()), form);
     }
 
     /** If the driver does not know the state, a statement goes ahead that fails outside a transaction. */
-    private Mono<Void> check(Link<?> callers, FenceCall call, List<FencingToken> tokens) {
+    private Mono<Void> check(
+            Link<?> callers, FenceCall call, List<FencingToken> tokens, Function<FenceCall, Sql> form) {
         return Mono.deferContextual(context -> {
                     KeepAlive holder = KeepAlive.of(leases, context, tokens, transactions.options());
-                    Mono<Reply> check = ofFence(call, callers.send(holder.limited(call)));
+                    Mono<Reply> check = ofFence(call, callers.send(form.apply(holder.limited(call))));
                     Mono<Reply> inTransaction = switch (callers.session().state()) {
                         case OPEN -> check;
                         case UNKNOWN -> Link.pipeline(callers.send(PostgresFence.stillOpen()), check);
@@ -160,7 +165,7 @@ final class PostgresFences implements Fences {
 
     @Override
     public CommitCheck commitCheck(Link<?> callers, String what) {
-        return new PostgresCommitCheck(callers, errors, transactions.options(), what);
+        return new PostgresCommitCheck(callers, this, dialect, transactions.options(), what);
     }
 
     @Override

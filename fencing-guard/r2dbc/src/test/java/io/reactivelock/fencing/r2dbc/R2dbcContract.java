@@ -264,8 +264,8 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
 
         @ParameterizedTest
         @ValueSource(booleans = {false, true})
-        void leasedTransactionTakesAFurtherRoundTripOnlyIfEnforced(boolean isEnforced) { // E23
-            assertLeasedRoundTrips(isEnforced, isEnforced ? 1 : 0);
+        void leasedTransactionTakesNoFurtherRoundTrip(boolean isEnforced) { // E23
+            assertLeasedRoundTrips(isEnforced, 0);
         }
 
         @Override

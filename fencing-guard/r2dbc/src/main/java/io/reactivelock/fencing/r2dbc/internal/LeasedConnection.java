@@ -14,15 +14,20 @@ import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
@@ -31,6 +36,11 @@ import reactor.util.context.Context;
  * reply, and none opens after the close. A begin, an end and a write in auto-commit take turns, and ignore a cancel.
  */
 final class LeasedConnection {
+    private static final Logger LOG = Loggers.getLogger(LeasedConnection.class);
+
+    /** How long a connection must be unused to count as abandoned. */
+    private static final Duration UNUSED = Duration.ofSeconds(5);
+
     private final Connection real;
     private final FencedLeases.Chain<Connection> chain;
     private final @Nullable Object scope;
@@ -38,6 +48,8 @@ final class LeasedConnection {
     private final AtomicReference<Mono<Void>> lastTurn = new AtomicReference<>(Mono.empty());
     private final AtomicInteger autoCommitWrites = new AtomicInteger();
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
+    private final Disposable.Swap watch = Disposables.swap();
+    private final AtomicBoolean wasUsed = new AtomicBoolean(true);
     private volatile LeasedTransaction<Connection> current;
     private volatile Mono<Void> begun = Mono.empty();
     private volatile boolean isClosed;
@@ -49,6 +61,36 @@ final class LeasedConnection {
         this.scope = scope;
         this.isMySql = isMySql;
         this.current = chain.on(real, scope);
+        if (scope != null) {
+            watch.update(Flux.interval(UNUSED)
+                    .onBackpressureDrop()
+                    .concatMap(tick -> isAbandoned())
+                    .filter(Boolean::booleanValue)
+                    .next()
+                    .subscribe(abandoned -> reclaim()));
+        }
+    }
+
+    /**
+     * Spring never closes a connection after a cancel inside REQUIRES_NEW, or a statement in the Context of an ended
+     * transaction, and a lost lease causes both. An open transaction is left to the server's idle limit.
+     */
+    private Mono<Boolean> isAbandoned() {
+        boolean isBusy = !gate().isIdle();
+        if (wasUsed.getAndSet(isBusy) || isBusy || !chain.hasEnded()) {
+            return Mono.just(false);
+        }
+        return isAutoCommit()
+                ? Mono.just(true)
+                : current.session()
+                        .isConnected()
+                        .map(isConnected -> !isConnected)
+                        .onErrorReturn(true);
+    }
+
+    private void reclaim() {
+        LOG.warn("Closing a connection that was borrowed under a lock, and is unused after the end of its lease");
+        closing.subscribe();
     }
 
     Connection real() {
@@ -71,6 +113,7 @@ final class LeasedConnection {
     Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement, boolean isSeries) {
         return Flux.defer(() -> {
             LeasedTransaction<Connection> transaction = current;
+            wasUsed.set(true);
             Flux<Object> gated = R2dbcHandle.gated(owner, request, transaction, isSeries);
             return begun.thenMany(Flux.defer(() -> {
                 Throwable failure = transaction.gate().failure();
@@ -207,6 +250,7 @@ final class LeasedConnection {
             isClosed = true;
             last = current;
         }
+        watch.dispose();
         ReplyTimeouts timeouts = chain.timeouts();
         last.quiet().subscribe();
         Mono<Void> cleaned = inTurn(() ->
@@ -221,6 +265,7 @@ final class LeasedConnection {
     /** Starts the step after the earlier ones, and runs it to its end. */
     private Mono<Void> inTurn(Supplier<Mono<Void>> step) {
         return Mono.defer(() -> {
+                    wasUsed.set(true);
                     Sinks.Empty<Void> turn = Sinks.empty();
                     return lastTurn.getAndSet(turn.asMono())
                             .then(Mono.defer(step))

@@ -12,7 +12,6 @@ import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.sql.internal.PooledConnections;
 import java.lang.reflect.Method;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -102,9 +101,8 @@ final class R2dbcHandle extends Handle {
                 || type.isInstance(proxy);
     }
 
-    /** Replaces the server's complaint about an aborted transaction with the reason. */
     Throwable explain(Throwable error) {
-        return Objects.requireNonNullElse(gate.failure(), error);
+        return gate.failed(error);
     }
 
     Gate.Request admit() {

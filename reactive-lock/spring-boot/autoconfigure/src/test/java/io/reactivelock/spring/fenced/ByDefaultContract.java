@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.PoolMetrics;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.FencingToken;
@@ -18,23 +19,28 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.recipes.MultiLock;
+import io.reactivelock.spring.UnfencedWriteException;
 import io.reactivelock.spring.fenced.PlainShop.Bank;
 import io.reactivelock.spring.fenced.PlainShop.Booking;
 import io.reactivelock.spring.fenced.PlainShop.Bookings;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.health.contributor.ReactiveHealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -44,6 +50,7 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.util.context.ContextView;
 
 /** Under a fenced lock, each write of an application is checked against all its leases. (E23) */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -70,9 +77,7 @@ abstract class ByDefaultContract {
         ofNextHolder = R2dbcFencingGuard.create(
                 ConnectionFactories.get(url),
                 FencingGuardOptions.defaults().replyTimeout(PATIENCE).lockTimeout(PATIENCE.dividedBy(2)));
-        client.sql("CREATE TABLE booking (id SERIAL PRIMARY KEY, account VARCHAR(80))")
-                .then()
-                .block(PATIENCE);
+        create("booking").block(PATIENCE);
     }
 
     @AfterAll
@@ -208,6 +213,54 @@ abstract class ByDefaultContract {
         assertThat(stored()).isZero();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void learnsOfATableThatAnotherProcessHasEnforced(boolean inTransaction) {
+        String table = "ledger_" + inTransaction;
+        Mono<Void> write = insertInto(table);
+        Mono<?> call = inTransaction ? bank.inTransaction(account, () -> write) : bank.underLock(account, () -> write);
+        create(table).then(call).block(PATIENCE);
+        ofNextHolder.enforce(table, "account").block(PATIENCE);
+
+        assertThatThrownBy(() -> call.block(PATIENCE)).isInstanceOf(UnfencedWriteException.class);
+        call.block(PATIENCE);
+
+        assertThat(get(count(table))).isEqualTo(2);
+    }
+
+    @Test
+    void staleWriteToAnEnforcedTableFailsAsStale() {
+        create("journal").then(guard.enforce("journal", "account")).block(PATIENCE);
+        account += "'\\$1 ü";
+        Supplier<Mono<?>> late = () -> overtake(account).then(insertInto("journal"));
+        bank.inTransaction(account, () -> insertInto("journal")).block(PATIENCE);
+
+        assertStale(bank.inTransaction(account, late));
+        account += "2";
+        assertStale(bank.underLock(account, late));
+        assertThat(get(count("journal"))).isZero();
+    }
+
+    /** jOOQ 3.19 subscribes to the factory without the Reactor Context, so its connection shows no lease. */
+    @Test
+    void onlyAnEnforcedTableStopsJooqOnTheFactory() {
+        create("stock").then(guard.enforce("stock", "account")).block(PATIENCE);
+        ConnectionPool pool = application.getBean(ConnectionPool.class);
+        DSLContext jooq = DSL.using(pool, dialect(pool.getMetadata().getName()));
+        Supplier<Mono<?>> enforced = () -> insertWithJooq(jooq, "stock");
+
+        for (Mono<?> call : List.of(bank.underLock(account, enforced), bank.inTransaction(account, enforced))) {
+            assertThatThrownBy(() -> call.block(PATIENCE))
+                    .isInstanceOfSatisfying(
+                            org.jooq.exception.DataAccessException.class,
+                            error -> assertThat(error).hasStackTraceContaining("stock"));
+        }
+        assertThat(get(count("stock"))).isZero();
+        bank.inTransaction(account, () -> overtake(account).then(insertWithJooq(jooq, "booking")))
+                .block(PATIENCE);
+        assertThat(stored()).isOne();
+    }
+
     @Test
     void staleHolderStillReads() {
         assertThat(bank.inTransaction(account, () -> overtake(account).then(count()))
@@ -255,6 +308,21 @@ abstract class ByDefaultContract {
     }
 
     @Test
+    @Tag("nightly")
+    void reclaimsAConnectionThatSpringBorrowsForAnEndedTransaction() {
+        PoolMetrics pool =
+                application.getBean(ConnectionPool.class).getMetrics().orElseThrow();
+        ContextView ended = (ContextView) get(bank.inTransaction(account, () -> Mono.deferContextual(Mono::just)));
+
+        count().contextWrite(ended).block(PATIENCE);
+
+        Flux.interval(Duration.ofMillis(50))
+                .onBackpressureDrop()
+                .any(tick -> pool.acquiredSize() == 0)
+                .block(PATIENCE);
+    }
+
+    @Test
     void poolKeepsItsTypeMetersAndHealth() {
         ConnectionPool pool = application.getBean(ConnectionPool.class);
         Connection borrowed = get(pool.create());
@@ -290,22 +358,40 @@ abstract class ByDefaultContract {
     }
 
     private Mono<Void> book() {
-        return client.sql("INSERT INTO booking (account) VALUES (:account)")
+        return insertInto("booking");
+    }
+
+    private Mono<Void> create(String table) {
+        return client.sql("CREATE TABLE " + table + " (id SERIAL PRIMARY KEY, account VARCHAR(80))")
+                .then();
+    }
+
+    private Mono<Void> insertInto(String table) {
+        return client.sql("INSERT INTO " + table + " (account) VALUES (:account)")
                 .bind("account", account)
                 .then();
     }
 
     private Mono<Integer> bookWithJooq(Connection connection) {
-        SQLDialect dialect = connection.getMetadata().getDatabaseProductName().contains("Postgre")
-                ? SQLDialect.POSTGRES
-                : SQLDialect.MARIADB;
-        return Mono.from(DSL.using(connection, dialect)
-                .insertInto(DSL.table("booking"), DSL.field("account", String.class))
+        return insertWithJooq(
+                DSL.using(connection, dialect(connection.getMetadata().getDatabaseProductName())), "booking");
+    }
+
+    private static SQLDialect dialect(String product) {
+        return product.contains("Postgre") ? SQLDialect.POSTGRES : SQLDialect.MARIADB;
+    }
+
+    private Mono<Integer> insertWithJooq(DSLContext jooq, String table) {
+        return Mono.from(jooq.insertInto(DSL.table(table), DSL.field("account", String.class))
                 .values(account));
     }
 
     private Mono<Long> count() {
-        return client.sql("SELECT count(*) FROM booking WHERE account = :account")
+        return count("booking");
+    }
+
+    private Mono<Long> count(String table) {
+        return client.sql("SELECT count(*) FROM " + table + " WHERE account = :account")
                 .bind("account", account)
                 .mapValue(Long.class)
                 .one();

@@ -37,14 +37,16 @@ record SpringStatements(DatabaseClient client, boolean sendsWithoutContext) impl
         return send(connection -> new R2dbcStatements(connection).call(call));
     }
 
+    /** Keeps the Context: a cache without subscribers has none, and Spring then closes the transaction's connection. */
     private <T> Mono<T> send(Function<Connection, Mono<T>> request) {
         return Mono.deferContextual(
                 context -> sendsWithoutContext || Lease.current(context).isPresent()
                         ? client.inConnection(connection -> returning(connection, request))
+                                .contextWrite(context)
                         : Mono.error(new IllegalStateException("the step has dropped the Context")));
     }
 
-    /** Spring itself never returns a connection that it has borrowed in the Context of an ended transaction. */
+    /** Spring never returns a connection of an ended transaction's Context, and the guard takes seconds to do so. */
     private static <T> Mono<T> returning(Connection lent, Function<Connection, Mono<T>> request) {
         Connection borrowed = (Connection) ((Wrapped<?>) lent).unwrap();
         return lent.isAutoCommit()
