@@ -23,6 +23,10 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-sql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
       <scope>test</scope>
     </dependency>

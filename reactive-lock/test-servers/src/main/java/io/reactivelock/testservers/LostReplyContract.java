@@ -58,7 +58,8 @@ public interface LostReplyContract {
     }
 
     @Test
-    @DisplayName("A12, C3: a release with a lost reply yields true or an unknown outcome, and its repeat frees the lock")
+    @DisplayName(
+            "A12, C3: a release with a lost reply yields true or an unknown outcome, and its repeat frees the lock")
     default void reportsTheEffectOfARelease() {
         LostReplies series = new LostReplies(proxy(), refusals());
         series.run(() -> releaseOnce(backend(), direct()));

@@ -45,7 +45,9 @@ public interface RestartContract {
 
     private void awaitServer() {
         await(untilSuccessful(Mono.usingWhen(
-                Mono.fromSupplier(() -> LockClient.create(newBackend())), RestartContract::tryOnce, LockClient::close)));
+                Mono.fromSupplier(() -> LockClient.create(newBackend())),
+                RestartContract::tryOnce,
+                LockClient::close)));
     }
 
     /** Tries concurrently, so that a pool opens several connections, and later lends all of them. */

@@ -17,6 +17,7 @@ import io.reactivelock.fencing.r2dbc.GuardPair;
 import io.reactivelock.fencing.r2dbc.GuardUpgradeContract;
 import io.reactivelock.fencing.r2dbc.HostileSchema;
 import io.reactivelock.fencing.r2dbc.LateWorkContract;
+import io.reactivelock.fencing.r2dbc.OutcomesContract;
 import io.reactivelock.fencing.r2dbc.RaceContract;
 import io.reactivelock.fencing.r2dbc.RoundTripContract;
 import io.reactivelock.fencing.r2dbc.RowFenceContract;
@@ -125,6 +126,13 @@ class VertxFencingGuardContractTest {
     @Nested
     class Faults extends FaultsContract.OnPostgres {
         Faults() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Outcomes extends OutcomesContract.OnPostgres {
+        Outcomes() {
             super(plain);
         }
     }

@@ -2,15 +2,19 @@ package io.reactivelock.fencing.mysql;
 
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.GaleraContract;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.RoundTripContract;
+import io.reactivelock.fencing.r2dbc.tools.Once;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.util.Map;
@@ -46,6 +50,20 @@ class MySqlGuardTest extends R2dbcOnMySql {
                         Connection::close));
 
         assertThat(prepared.doFinally(signal -> one.dispose()).block(PATIENCE)).isEqualTo("0");
+    }
+
+    @Test
+    void refusesADriverThatReplaysTransactions() { // A12
+        MySqlGuardDatabase database = pair().database();
+        String url = database.user().r2dbcMariadbUrl().replace("r2dbc:mariadb:", "r2dbc:pool:mariadb:sequential:");
+        ConnectionFactory replaying = ConnectionFactories.get(url + "&transactionReplay=true");
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> MySqlFencingGuard.create(replaying))
+                .withMessageContaining("transactionReplay");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Once.create(replaying, "payments"))
+                .withMessageContaining("transactionReplay");
     }
 
     @Nested

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /** The errors and the transactions of one kind of database. */
@@ -15,6 +16,19 @@ interface Dialect {
     Throwable ofUser(String what, Stage stage, Throwable error);
 
     boolean endsConnection(Throwable error);
+
+    /** Tells whether the connection or a reply was lost. */
+    boolean isLost(Throwable error);
+
+    /** Runs a call on a borrowed connection in auto-commit, or fails if it has a foreign transaction. */
+    <T> Mono<T> inAutoCommit(Link<?> link, String what, Supplier<Mono<T>> call);
+
+    /**
+     * Asks the server to stop the running statement of a borrowed connection. (T4, G12)
+     *
+     * @param isLast whether the connection closes next
+     */
+    Mono<Void> interrupt(Link<?> link, boolean isLast);
 
     /** Tells whether a statement found a transaction that the guard did not begin. */
     boolean isForeignTransaction(Throwable error);

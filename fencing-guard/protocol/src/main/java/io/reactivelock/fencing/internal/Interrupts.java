@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.sql.internal.Lender;
 import java.time.Duration;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -21,7 +21,6 @@ final class Interrupts {
 
     private final Link<?> link;
     private final Sinks.Empty<Void> ended = Sinks.empty();
-    private volatile Supplier<Mono<Void>> request = Mono::empty;
     private volatile boolean wasSent;
     private @Nullable Mono<Void> requests;
     private boolean hasEnded;
@@ -30,17 +29,12 @@ final class Interrupts {
         this.link = link;
     }
 
-    /** Sets the request, which completes when the server has interrupted the session. */
-    void by(Supplier<Mono<Void>> value) {
-        request = value;
-    }
-
     synchronized void start() {
         if (requests == null && !hasEnded) {
             requests = Flux.interval(INTERVAL)
                     .onBackpressureDrop()
                     .takeUntilOther(ended.asMono())
-                    .concatMap(tick -> sendOne())
+                    .concatMap(tick -> sendOne(), 0)
                     .then()
                     .cache();
             requests.subscribe();
@@ -49,14 +43,14 @@ final class Interrupts {
 
     private Mono<Void> sendOne() {
         wasSent = true;
-        return link.limit(Mono.defer(request)).onErrorResume(e -> {
+        return link.interrupt(false).onErrorResume(e -> {
             link.markUnusable(); // the interrupt may still arrive
             LOG.debug("Could not interrupt a statement; its connection is closed", e);
             return Mono.empty();
         });
     }
 
-    /** Sends no more. A request names the session, so a connection that stays in use waits for the last one. */
+    /** Sends no more. A request names the session, so the connection waits for the last one. */
     Mono<Void> end() {
         Mono<Void> started;
         synchronized (this) {
@@ -67,13 +61,7 @@ final class Interrupts {
             return Mono.empty();
         }
         ended.tryEmitEmpty();
-        return link.isUnusable() ? Mono.empty() : started;
-    }
-
-    /** Sends one last request, for a connection that closes while its statement is running. */
-    Mono<Void> giveUp() {
-        link.markUnusable();
-        return end().then(Mono.defer(this::sendOne));
+        return link.isUnusable() ? Lender.briefly(started) : started;
     }
 
     boolean wasSent() {

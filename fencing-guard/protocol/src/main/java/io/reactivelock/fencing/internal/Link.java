@@ -3,9 +3,14 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.sql.internal.Borrowed;
 import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.MySqlAddress;
+import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.io.EOFException;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Signal;
 import reactor.util.context.Context;
@@ -19,6 +24,11 @@ public final class Link<C> extends Borrowed {
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
+    private volatile @Nullable MySqlAddress address;
+    private volatile boolean isRepeatable = true;
+    private volatile boolean isLost;
+    private volatile boolean isSilent;
+    private volatile boolean isCommitting;
 
     Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts) {
         this.session = session;
@@ -75,17 +85,57 @@ public final class Link<C> extends Borrowed {
     private Throwable noticed(Throwable error) {
         if (dialect.endsConnection(error)) {
             markUnusable();
+            isSilent |= error instanceof TimeoutException;
+            isLost |= dialect.isLost(error);
         }
         return dialect.isForeignTransaction(error) ? foreignTransaction() : error;
     }
 
+    /** Notes that a user's work or statement follows, which must not run twice. */
+    void forbidRepeat() {
+        isRepeatable = false;
+    }
+
+    /** Tells whether the call has met a dead connection, and can start again on another. (A13) */
+    boolean isToRepeat() {
+        return isRepeatable && isLost && !isSilent && !isCancelled();
+    }
+
+    void committing() {
+        isCommitting = true;
+    }
+
+    boolean isCommitting() {
+        return isCommitting;
+    }
+
+    /** Notes the address of the session that has the open transaction. A proxy keeps it for this client. */
+    void pin(MySqlAddress value) {
+        address = value;
+    }
+
+    Optional<MySqlAddress> address() {
+        return Optional.ofNullable(address)
+                .or(() -> MySqlSessions.directAddress(session.identity(), session.greetedId()));
+    }
+
+    /** Asks the server to stop the running statement. */
+    Mono<Void> interrupt(boolean isLast) {
+        return Mono.defer(() -> dialect.interrupt(this, isLast)).timeout(isLast ? Lender.LONGEST_INTERRUPT : timeouts.length());
+    }
+
     /** Returns a lender of connections beside this one. */
     Lender<Link<C>> beside() {
-        return new Lender<>(session.second().map(second -> new Link<>(second, dialect, timeouts)), timeouts);
+        ReplyTimeouts patient = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
+        return new Lender<>(session.second().map(second -> new Link<>(second, dialect, patient)), patient);
     }
 
     @Override
     protected void giveBack(Context context, Runnable then) {
-        session.close(isUnusable(), context, then);
+        if (isSilent) {
+            Lender.briefly(interrupt(true)).subscribe(null, null, () -> session.close(true, context, then));
+        } else {
+            session.close(isUnusable(), context, then);
+        }
     }
 }

@@ -26,10 +26,11 @@ final class MySqlCommitCheck implements CommitCheck {
             + " @fencing_guard_check = UUID_SHORT(), @fencing_guard_idle = @@session.wait_timeout,"
             + " @@session.wait_timeout = LEAST(CAST(@@session.wait_timeout AS SIGNED), ";
 
-    /** Commits a pending transaction, if the session had auto-commit before. */
-    private static final String RESET = "SET @@session.autocommit = IF(@fencing_guard_autocommit = 0, 0, 1),"
-            + " @@session.wait_timeout = CAST(COALESCE(@fencing_guard_idle, @@session.wait_timeout) AS UNSIGNED),"
-            + " @fencing_guard_idle = NULL, @fencing_guard_check = NULL";
+    /** Commits a pending transaction, also for a session that has only claimed auto-commit to its driver. */
+    private static final String RESET =
+            "SET @@session.autocommit = 1, @@session.autocommit = IF(@fencing_guard_autocommit = 0, 0, 1),"
+                    + " @@session.wait_timeout = CAST(COALESCE(@fencing_guard_idle, @@session.wait_timeout) AS UNSIGNED),"
+                    + " @fencing_guard_idle = NULL, @fencing_guard_check = NULL";
 
     private static final String SAVEPOINT = "SAVEPOINT reactive_lock_checked";
 

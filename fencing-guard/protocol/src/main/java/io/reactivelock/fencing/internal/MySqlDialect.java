@@ -3,11 +3,14 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.mysql.internal.MySqlBegin;
 import io.reactivelock.fencing.mysql.internal.MySqlErrors;
 import io.reactivelock.fencing.mysql.internal.MySqlTransaction;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.sql.internal.MySqlAddress;
+import io.reactivelock.sql.internal.MySqlSessions;
+import io.reactivelock.sql.internal.Turns;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
@@ -20,28 +23,51 @@ final class MySqlDialect implements Dialect {
     private final MySqlErrors errors;
     private final List<String> begin;
 
+    /** Each interrupt needs a connection, so they take turns. */
+    private final Turns interrupts = new Turns();
+
     MySqlDialect(SqlPool<?> pool, FencingGuardOptions options) {
         this.errors = new MySqlErrors(pool::number);
-        this.begin = Stream.concat(MySqlTransaction.begin(options).stream(), Stream.of(MySqlTransaction.ADDRESS))
+        this.begin = Stream.concat(
+                        MySqlTransaction.begin(options).stream(),
+                        Stream.of("SELECT CONCAT('1 ', " + MySqlAddress.SQL + ")"))
                 .toList();
     }
 
     /** Reads the reply to a begin, and returns whether the work must run. */
     static boolean begun(Transaction<?> transaction, Reply reply) {
-        MySqlBegin begun = MySqlBegin.parse(reply.text());
-        transaction.interruptBy(() -> interrupt(transaction.link(), begun));
-        return begun.isToRun();
+        transaction.link().pin(MySqlAddress.parse(reply.text().substring(2)));
+        return reply.text().startsWith("1");
     }
 
-    /** A balancer can lead the second connection to another node, where the id belongs to a stranger. */
-    private static Mono<Void> interrupt(Link<?> link, MySqlBegin target) {
+    @Override
+    public Mono<Void> interrupt(Link<?> link, boolean isLast) {
         link.markUnusable(); // the server replies before the kill has its effect
-        return link.beside()
-                .lend(second -> second.row(Sql.of(MySqlTransaction.ADDRESS))
-                        .filter(address ->
-                                MySqlBegin.parse(address.text()).server().equals(target.server()))
-                        .flatMap(sameServer -> second.send(target.interrupt()))
-                        .then());
+        return Mono.justOrEmpty(link.address())
+                .map(address -> address.kill(isLast ? "CONNECTION" : "QUERY"))
+                .flatMap(kill -> interrupts.take(
+                        link.beside().lend(second -> second.send(kill).onErrorComplete(e -> second.isCancelled()))))
+                .then();
+    }
+
+    /** A session with {@code autocommit = 0} has it on for the call. */
+    @Override
+    public <T> Mono<T> inAutoCommit(Link<?> link, String what, Supplier<Mono<T>> call) {
+        Object session = link.session().identity();
+        boolean isReportedOff = link.session().state() == SqlSession.State.OPEN;
+        if (!isReportedOff && MySqlSessions.isKnownToAutoCommit(session)) {
+            return call.get();
+        }
+        Mono<?> restore = Mono.defer(() -> link.isUnusable() ? Mono.empty() : link.send(MySqlSessions.RESTORE))
+                .doOnError(e -> link.markUnusable())
+                .onErrorComplete();
+        return MySqlSessions.toAutoCommit(
+                        session, isReportedOff, sql -> link.send(sql).map(Reply::texts))
+                .doOnError(e -> link.markUnusable())
+                .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
+                .flatMap(wasOff -> wasOff
+                        ? call.get().materialize().delayUntil(end -> restore).dematerialize()
+                        : call.get());
     }
 
     /** An error that is not the server's says nothing about the commit. */
@@ -77,6 +103,11 @@ final class MySqlDialect implements Dialect {
     @Override
     public boolean endsConnection(Throwable error) {
         return errors.endsConnection(error);
+    }
+
+    @Override
+    public boolean isLost(Throwable error) {
+        return errors.isLost(error);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.reactivelock.fencing.postgresql.OwnTransaction;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.StandbyWarning;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -32,7 +33,6 @@ final class PostgresDialect implements Dialect {
     /** Sends a text that starts with BEGIN. A driver's own method would hide the warning, or wait for the reply. */
     static Mono<Boolean> begin(Transaction<?> transaction, String sql) {
         Link<?> link = transaction.link();
-        transaction.interruptBy(link.session()::interrupt);
         return link.send(sql).flatMap(reply -> {
             for (Reply.Notice notice : reply.notices()) {
                 if (ALREADY_OPEN.equals(notice.state())) {
@@ -90,6 +90,22 @@ final class PostgresDialect implements Dialect {
     @Override
     public boolean endsConnection(Throwable error) {
         return errors.isLost(error);
+    }
+
+    @Override
+    public boolean isLost(Throwable error) {
+        return errors.isLost(error);
+    }
+
+    @Override
+    public <T> Mono<T> inAutoCommit(Link<?> link, String what, Supplier<Mono<T>> call) {
+        return link.session().state() == SqlSession.State.OPEN ? Mono.error(link.foreignTransaction()) : call.get();
+    }
+
+    /** A commit waits only for a standby. An interrupt would show its rows before they are safe. (E10) */
+    @Override
+    public Mono<Void> interrupt(Link<?> link, boolean isLast) {
+        return link.isCommitting() ? Mono.empty() : link.session().interrupt();
     }
 
     /** The server only warns, see {@link #begin}. */

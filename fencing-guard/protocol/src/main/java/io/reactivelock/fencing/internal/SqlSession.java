@@ -38,6 +38,11 @@ public interface SqlSession<C> {
     /** Returns an object that stays the same for each borrower of this connection. */
     Object identity();
 
+    /** Returns the session id in the greeting of a MySQL server, or -1 if the driver does not keep it. */
+    default long greetedId() {
+        return -1;
+    }
+
     /** Returns the connection for a user's work. Each of its requests must pass the gate. */
     C handle(Gate gate);
 

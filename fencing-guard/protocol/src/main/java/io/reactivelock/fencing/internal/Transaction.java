@@ -6,7 +6,6 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
@@ -76,10 +75,6 @@ public final class Transaction<C> {
         return context;
     }
 
-    void interruptBy(Supplier<Mono<Void>> request) {
-        interrupts.by(request);
-    }
-
     void keepAliveDuringWork(KeepAlive value) {
         keepAlive = value;
     }
@@ -103,6 +98,7 @@ public final class Transaction<C> {
         link.cancellation().subscribe(null, cancelled -> interrupts.start());
         return Mono.defer(() -> form.open().apply(this))
                 .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))
+                .doOnNext(isToRun -> link.forbidRepeat())
                 .flatMap(isToRun -> isToRun ? body.apply(this) : Mono.empty())
                 .singleOptional()
                 .flatMap(value -> commit().then(Mono.justOrEmpty(value)))
@@ -138,8 +134,7 @@ public final class Transaction<C> {
             interrupts.start();
         }
         return link.limit(gate.quiet())
-                .onErrorResume(
-                        timeout -> interrupts.giveUp().then(fail(failure == null ? outlasted(timeout) : failure)))
+                .onErrorResume(timeout -> fail(failure == null ? outlasted(timeout) : failure))
                 .then(outcome);
     }
 
@@ -159,7 +154,7 @@ public final class Transaction<C> {
                 return Mono.error(FenceErrors.closedBeforeCommit(form.what()));
             }
             String resource = checked == null ? null : checked.lock();
-            Mono<?> commit = form.commit().apply(this);
+            Mono<?> commit = form.commit().apply(this).doFirst(link::committing);
             return wasLent && fenced.isUsed()
                     ? fenced.checkBeforeCommit(link.session().connection(), context, resource)
                             .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))

@@ -1,6 +1,8 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.sql.internal.ForeignTransactionException;
@@ -22,6 +24,7 @@ import reactor.util.context.Context;
  * ---------  ----------------------------  --------------------------  ----------------------------------------
  * borrow     none in time, or refused      transient; login permanent  a late one goes back unused
  * any        a foreign transaction         permanent after 11 in a row closed without a commit; the call repeats
+ * open       lost                          transient after 11 in a row closed; the call repeats
  * open       stale token, server's error   translated                  rolled back, reused
  * work       fails, or misuses its handle  the work's own, or misuse   statements interrupted, rolled back
  * work       the subscriber cancels        none                        statements interrupted, rolled back
@@ -30,16 +33,18 @@ import reactor.util.context.Context;
  * commit     server's error                translated                  rolled back, reused
  * commit     lost, or no reply             unknown                     closed
  * commit     the subscriber cancels        none                        the commit goes on
+ * any        no reply                      see above                   statement interrupted, closed
  * rollback   fails                         the first error             closed
  * any        the server is read-only       transient                   closed
  * }</pre>
  *
- * <p>A statement in auto-commit is at the stage "commit" from its start.
+ * <p>A statement in auto-commit is at the stage "commit" from its start. The guard's own statements are idempotent,
+ * so they repeat after a lost connection too.
  *
  * @param <C> the driver's type of a connection
  */
 public final class Transactions<C> {
-    /** The number of foreign transactions that a call discards before it fails: the default size of a pool. */
+    /** The number of dead connections and foreign transactions that a call discards before it fails: the default size of a pool. */
     private static final int OTHERS = 10;
 
     private final SqlPool<C> pool;
@@ -98,7 +103,11 @@ public final class Transactions<C> {
 
     /** Like {@link #committed}, but the errors of a user's SQL pass through. */
     <T> Mono<T> ofUser(String what, Function<Link<?>, Mono<T>> statements) {
-        return inAutoCommit(what, false, statements, e -> dialect.ofUser(what, Stage.COMMIT, e));
+        return inAutoCommit(
+                what,
+                false,
+                link -> statements.apply(link).doFirst(link::forbidRepeat),
+                e -> dialect.ofUser(what, Stage.COMMIT, e));
     }
 
     /** Runs a user's work in a transaction without a fence, at READ COMMITTED. Needs no schema. */
@@ -158,9 +167,9 @@ public final class Transactions<C> {
     }
 
     private <T> Mono<T> borrow(String what, Function<Link<C>, Mono<T>> body) {
-        Mono<T> attempt = lender.lend(link -> link.session().state() == SqlSession.State.OPEN
-                ? Mono.error(link.foreignTransaction())
-                : body.apply(link).onErrorResume(e -> dialect.failed(link, e)));
+        Mono<T> attempt = lender.lend(link -> dialect.inAutoCommit(
+                        link, what, () -> body.apply(link).onErrorResume(e -> dialect.failed(link, e)))
+                .onErrorMap(e -> link.isToRepeat(), DeadConnection::new));
         return onCleanConnection(what, attempt, OTHERS).onErrorStop(); // G11
     }
 
@@ -171,6 +180,11 @@ public final class Transactions<C> {
                         ? onCleanConnection(what, attempt, others - 1)
                         : Mono.error(FenceErrors.transactionOpen(what));
             }
+            if (error instanceof DeadConnection dead) {
+                return others > 0
+                        ? onCleanConnection(what, attempt, others - 1).onErrorMap(dead::hides, later -> dead.error)
+                        : Mono.error(dead.error);
+            }
             if (error instanceof NoConnectionException) {
                 Throwable cause = error.getCause();
                 return Mono.error(
@@ -178,5 +192,23 @@ public final class Transactions<C> {
             }
             return Transaction.fail(error);
         });
+    }
+
+    /** The signal that a call can start again on another connection. (A13) */
+    private static final class DeadConnection extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+        private final Throwable error;
+
+        DeadConnection(Throwable error) {
+            super(null, null, false, false);
+            this.error = error;
+        }
+
+        /** A refusal of the repeat says nothing about the first request. A stale token stays stale. */
+        boolean hides(Throwable later) {
+            return error instanceof FencingGuardException first
+                    && first.isOutcomeUnknown()
+                    && !(later instanceof StaleTokenException);
+        }
     }
 }

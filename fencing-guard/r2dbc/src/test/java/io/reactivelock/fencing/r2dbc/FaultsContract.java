@@ -24,6 +24,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /** Lost replies, lost connections and failing servers. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class FaultsContract<D extends GuardDatabase> extends GuardContract<D> {
     private static final FencingGuardOptions HASTY =
             FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(1));
@@ -90,6 +91,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
 
         Mono<Boolean> fenced = start(guard.fenceOff(resource, 40));
         database.await("SELECT token FROM fencing_guard WHERE resource = '" + resource + "'", 40);
+        proxy.refuse();
         proxy.cut(Cut.RESET);
 
         allFail(Flux.just(fenced), e -> assertKind(e, Kind.UNKNOWN));
@@ -120,6 +122,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         await(direct.check(holding, resource, first));
         Mono<Void> cutWhileWaiting = blocking(() -> {
             database.awaitBlocked("fencing_guard_check", 1);
+            proxy.refuse();
             proxy.cut(cut);
         });
 

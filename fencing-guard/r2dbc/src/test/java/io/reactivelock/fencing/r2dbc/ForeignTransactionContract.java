@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 /** Transactions that other code has begun: a transaction manager, or an earlier user of a pooled connection. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class ForeignTransactionContract<D extends GuardDatabase> extends GuardContract<D> {
 
     private final TcpProxy proxy = proxy();

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** Not for hostile sessions: the functions of the first release use the session's search_path. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class GuardUpgradeContract extends GuardContract<Database> {
     private final Database own = empty();
     private final GuardSubject upgraded = opened(own, Map.of());

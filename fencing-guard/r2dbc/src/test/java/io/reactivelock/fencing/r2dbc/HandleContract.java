@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
 
 /** The work's connection, which ends with the work. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class HandleContract<D extends GuardDatabase> extends GuardContract<D> {
     private final GuardSubject single = single(database);
 

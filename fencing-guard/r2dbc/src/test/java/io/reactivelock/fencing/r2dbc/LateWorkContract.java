@@ -14,6 +14,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /** Work that goes on after its call has failed. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class LateWorkContract<D extends GuardDatabase> extends GuardContract<D> {
 
     private final GuardSubject single = single(database);

@@ -93,6 +93,13 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    class Outcomes extends OutcomesContract.OnMySql {
+        Outcomes() {
+            super(pair());
+        }
+    }
+
+    @Nested
     class FencesInRows extends RowFenceContract.OnMySql {
         FencesInRows() {
             super(pair());

@@ -21,6 +21,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The statements, batches and results of R2DBC, which end with the work too. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class R2dbcHandleContract<D extends GuardDatabase> extends HandleContract<D> {
     final R2dbcFencingGuard r2dbc = ((R2dbcSubject) single(database)).guard();
     final String insert = database.sql("INSERT INTO log (resource) VALUES ($1)");

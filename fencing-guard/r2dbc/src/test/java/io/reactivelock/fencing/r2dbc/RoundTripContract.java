@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** Upper bounds for the round trips of each call, on a connection that has served this call before. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class RoundTripContract<D extends GuardDatabase> extends GuardContract<D> {
     private final Limits limits;
     private final TcpProxy proxy = proxy();

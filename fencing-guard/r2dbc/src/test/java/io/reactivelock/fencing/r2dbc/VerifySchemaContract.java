@@ -16,6 +16,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /** The check of the schema at start-up. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class VerifySchemaContract<D extends GuardDatabase> extends GuardContract<D> {
     final D own = empty();
     final GuardSubject asking = opened(own, Map.of());
@@ -34,13 +35,17 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
     }
 
     @Test
-    void reportsALostConnectionAsTransient() {
+    void continuesAfterALostConnectionUnlessTheServerIsGone() { // A13
         await(asking.createSchema());
         try (TcpProxy proxy = proxy()) {
             GuardSubject cut = opened(own, proxy.host(), proxy.port(), 1, Map.of());
             await(cut.verifySchema());
             proxy.cutAfterRequestBytes(1, Cut.RESET);
 
+            await(cut.verifySchema());
+
+            proxy.refuse();
+            proxy.cutAfterRequestBytes(1, Cut.RESET);
             assertFails(cut.verifySchema(), Kind.TRANSIENT);
         }
     }

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 /** A write that takes effect once, however often it is sent. */
+@SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class WriteOnceContract<D extends GuardDatabase> extends GuardContract<D> {
     final TcpProxy proxy = proxy();
 

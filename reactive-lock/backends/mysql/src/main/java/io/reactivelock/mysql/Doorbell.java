@@ -5,6 +5,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.mysql.DoorbellCalls.Signal;
+import io.reactivelock.mysql.SignalDemand.Level;
 import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendCall;
@@ -34,6 +35,9 @@ import reactor.util.Loggers;
  *
  * <p>The listener also looks four times a second, for senders that cannot ring: other users, and other nodes of a
  * cluster. Waiters poll while signals arrive only that way. (F8)
+ *
+ * <p>A sleeping statement counts as a running thread of the server, so the listener sleeps only for a waiter. For a
+ * lease, it only looks. Without either, it sends nothing. (G12)
  */
 final class Doorbell implements LossSignals {
     private static final Logger LOG = Loggers.getLogger(Doorbell.class);
@@ -41,9 +45,11 @@ final class Doorbell implements LossSignals {
     /** One signal without a ring proves nothing, because a look can come between the commit and the ring. */
     private static final int UNRUNG_UNTIL_DEAF = 3;
 
-    private final MySqlConnections pooled;
+    final SignalDemand demand = new SignalDemand();
+
     private final ConnectionFactory direct;
     private final BackendTimes times;
+    private final boolean polls;
     private final AtomicBoolean told = new AtomicBoolean();
     private volatile byte[] client = newAddress();
     private volatile boolean sharedSessions;
@@ -53,8 +59,11 @@ final class Doorbell implements LossSignals {
     private @Nullable Listener listener;
     private boolean closed;
 
-    Doorbell(MySqlConnections pooled, ConnectionFactory direct, BackendTimes times) {
-        this.pooled = pooled;
+    /**
+     * @param polls whether the listener only looks, and takes no rings
+     */
+    Doorbell(ConnectionFactory direct, BackendTimes times, boolean polls) {
+        this.polls = polls;
         this.direct = direct;
         this.times = times;
     }
@@ -146,7 +155,10 @@ final class Doorbell implements LossSignals {
         private final Sinks.Empty<Void> opened = Sinks.empty();
         private final AtomicBoolean started = new AtomicBoolean();
         private volatile boolean connected;
-        private volatile boolean closing;
+        private final Sinks.One<Boolean> closing = Sinks.one();
+        private @Nullable Connection marked;
+        private boolean bell;
+        private boolean hasNews;
         private List<Signal> seen = List.of();
         private int unrung;
 
@@ -163,39 +175,62 @@ final class Doorbell implements LossSignals {
         Mono<Void> open() {
             return opened.asMono().doOnSubscribe(subscription -> {
                 if (started.compareAndSet(false, true)) {
-                    Mono.defer(() -> own.dedicated().flatMap(this::listenOn))
+                    look(false)
+                            .concatWith(Mono.defer(this::next).repeat())
+                            .takeUntilOther(closing.asMono())
                             .subscribe(null, this::end, () -> end(closedBackend()));
                 }
             });
         }
 
-        private Mono<Void> listenOn(Connection session) {
+        /** A short lease ends during the pause, and so costs no statement. */
+        private Mono<Void> next() {
+            Level level = demand.level();
+            if (level == Level.WAITER && !polls) {
+                return look(true);
+            }
+            if (hasNews || level == Level.NONE) {
+                return hasNews ? look(false) : demand.above(level);
+            }
+            Duration pause = level == Level.WAITER ? times.polling(DoorbellCalls.PAUSE) : DoorbellCalls.PAUSE;
+            return Mono.firstWithSignal(Mono.delay(pause).then(), demand.above(level))
+                    .then(Mono.defer(() -> demand.level() == level ? look(false) : Mono.empty()));
+        }
+
+        /** The server may have closed the session while it was idle. Its successor takes over the address. */
+        private Mono<Void> look(boolean sleep) {
+            return own.dedicated()
+                    .delayUntil(session -> session == marked ? Mono.empty() : mark(session))
+                    .flatMap(session -> own.onDedicated(session, DoorbellCalls.listen(address, bell, seen, sleep)))
+                    .doOnNext(this::deliver)
+                    .then();
+        }
+
+        private Mono<?> mark(Connection session) {
             connected = true;
-            return mark(session)
-                    .flatMap(bell -> call(session, bell, false)
-                            .concatWith(call(session, bell, true).repeat())
-                            .takeUntil(rows -> closing)
-                            .doOnNext(rows -> deliver(rows, bell))
-                            .then());
-        }
-
-        private Mono<Boolean> mark(Connection session) {
-            return sharedSessions
-                    ? Mono.just(false)
-                    : own.onDedicated(session, DoorbellCalls.mark(address)).map(rows -> rows.contains(true));
-        }
-
-        private Mono<List<Signal>> call(Connection session, boolean bell, boolean sleep) {
-            return Mono.defer(() -> own.onDedicated(session, DoorbellCalls.listen(address, bell, seen, sleep)));
+            marked = session;
+            return sharedSessions || polls
+                    ? Mono.empty()
+                    : own.onDedicated(session, DoorbellCalls.mark(address)).doOnNext(rows -> {
+                        if (bell && !rows.contains(true)) {
+                            throw new LockBackendException(
+                                    BackendCall.NO_LOCK,
+                                    LockBackendException.Kind.TRANSIENT,
+                                    "the server still keeps the last session of the listener",
+                                    null);
+                        }
+                        bell = rows.contains(true);
+                    });
         }
 
         /** An empty reply can come from a ring, so only further signals prove that the earlier ones are deleted. */
-        private void deliver(List<Signal> rows, boolean bell) {
+        private void deliver(List<Signal> rows) {
+            hasNews = !rows.isEmpty();
             if (!rows.isEmpty()) {
                 seen = rows;
                 unrung = rows.get(0).unrung() ? Math.min(unrung + 1, UNRUNG_UNTIL_DEAF) : 0;
             }
-            if (!bell || unrung == UNRUNG_UNTIL_DEAF) {
+            if (!polls && (!bell || unrung == UNRUNG_UNTIL_DEAF)) {
                 hearsNoRing();
             } else {
                 deaf = false;
@@ -214,11 +249,10 @@ final class Doorbell implements LossSignals {
             signals.tryEmitError(error); // cancels each subscriber's wait for the opening too
         }
 
-        /** Rings first, because a sleeping session does not notice that its client has left. */
+        /** The server ends a sleeping session within a second. */
         Mono<Void> close() {
-            closing = true;
-            Mono<?> ring = connected ? pooled.onPool(DoorbellCalls.ring(address)) : Mono.empty();
-            return ring.onErrorComplete().then(own.close());
+            closing.tryEmitValue(true);
+            return own.close();
         }
     }
 }

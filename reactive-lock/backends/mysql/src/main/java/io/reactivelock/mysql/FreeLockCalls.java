@@ -30,20 +30,20 @@ final class FreeLockCalls {
 
     private static final int NULL_NAME = 1048;
 
-    /** Fails the statement in every SQL mode. An invalid value of a column would do so only in strict mode. */
-    private static final String OVERFLOW = "EXP(999)";
-
     private static final int OUT_OF_RANGE = 1690;
 
+    private static final String IF_FREE = " = IF(held_until <= VALUES(token) AND queued = served, ";
+
     /**
-     * A lock that is not free fails the statement, which is cheaper than a condition in each assignment. No assignment
-     * reads a column that an earlier one has set, so the mode SIMULTANEOUS_ASSIGNMENT makes no difference.
+     * A lock that is not free stays unchanged, because a driver logs each error of the server. No assignment reads a
+     * column that an earlier one has set, so the mode SIMULTANEOUS_ASSIGNMENT makes no difference.
      */
     private static final String MARIADB_TAKE = INSERT + NOW + ", token + ?) ON DUPLICATE KEY UPDATE"
-            + " token = GREATEST(token + tokens, VALUES(token)),"
-            + " tokens = IF(held_until <= VALUES(token) AND queued = served, 1, " + OVERFLOW + "),"
-            + " holder = VALUES(holder), client = VALUES(client), held_until = VALUES(held_until),"
-            + " released = NULLIF(released, VALUES(holder)) RETURNING token";
+            + " token" + IF_FREE + "GREATEST(token + tokens, VALUES(token)), token), tokens" + IF_FREE + "1, tokens),"
+            + " holder" + IF_FREE + "VALUES(holder), holder), client" + IF_FREE + "VALUES(client), client),"
+            + " released" + IF_FREE + "NULLIF(released, VALUES(holder)), released),"
+            + " held_until" + IF_FREE + "VALUES(held_until), held_until)"
+            + " RETURNING IF(holder = ? AND held_until = " + NOW + " + ?, token, 0)";
 
     private static final String MYSQL_INSERT = INSERT + "LAST_INSERT_ID(" + NOW + "), token + ?)"
             + " ON DUPLICATE KEY UPDATE token = token + LAST_INSERT_ID(0)";
@@ -90,7 +90,7 @@ final class FreeLockCalls {
         byte[] holder = bytes(command.holder());
         Long lease = 1_000 * millis(command.leaseTime());
         if (MySqlValues.isMariaDb(connection)) {
-            return bound(connection, MARIADB_TAKE, List.of(name, holder, client, lease));
+            return bound(connection, MARIADB_TAKE, List.of(name, holder, client, lease, holder, lease));
         }
         Statement statement = hasRow
                 ? bound(connection, MYSQL_UPDATE, List.of(holder, client, holder, lease, name))

@@ -6,6 +6,8 @@ import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BorrowedConnection;
+import io.reactivelock.sql.internal.MySqlSessions;
+import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.SqlValues;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -28,10 +30,6 @@ import reactor.core.publisher.Mono;
  */
 record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<List<T>>> exchange)
         implements BackendCall<T> {
-    /** The first statement fails in an open transaction, which the last would commit. The second undoes the first. */
-    private static final List<String> TO_AUTO_COMMIT = List.of(
-            "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "ROLLBACK AND NO CHAIN NO RELEASE", "SET autocommit = 1");
-
     /**
      * Without this prefix, r2dbc-mariadb prepares each CALL on the server, and with {@code useServerPrepStmts} every
      * statement. That pins the session in a proxy, and fails for some statements without parameters.
@@ -96,11 +94,12 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
                 what, procedure, connection -> exchange.apply(connection).onErrorReturn(expected, List.of()));
     }
 
+    /** Leaves auto-commit on. */
     @Override
     public Mono<List<T>> on(Connection connection) {
         Mono<List<T>> rows = sent(connection);
         // a subscriber's onErrorContinue must not skip an error of the server (G11)
-        return (connection.isAutoCommit() ? rows : toAutoCommit(connection).then(rows)).onErrorStop();
+        return (isAutoCommit(connection) ? rows : toAutoCommit(connection).then(rows)).onErrorStop();
     }
 
     /**
@@ -111,27 +110,42 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     public Mono<List<T>> on(BorrowedConnection borrowed) {
         Connection connection = borrowed.connection();
         if (procedure) {
-            return sent(connection).onErrorStop();
+            return MySqlSessions.meet(PooledConnections.bare(connection), sql -> texts(connection, sql))
+                    .then(sent(connection))
+                    .onErrorStop();
         }
-        if (connection.isAutoCommit()) {
+        if (isAutoCommit(connection)) {
             return borrowed.inAutoCommit(sent(connection)).onErrorStop();
         }
-        return on(connection)
-                .delayUntil(rows -> count(connection, "SET autocommit = 0", List.of())
+        return toAutoCommit(connection)
+                .flatMap(wasOff -> wasOff ? restoring(borrowed) : borrowed.inAutoCommit(sent(connection)))
+                .onErrorStop();
+    }
+
+    private Mono<List<T>> restoring(BorrowedConnection borrowed) {
+        return sent(borrowed.connection())
+                .delayUntil(rows -> texts(borrowed.connection(), MySqlSessions.RESTORE)
                         // The call has committed, so its result stands. The pool replaces the connection.
                         .doOnError(e -> borrowed.markUnusable())
                         .onErrorComplete())
-                .doOnError(e -> borrowed.markUnusable())
-                .onErrorStop();
+                .doOnError(e -> borrowed.markUnusable());
     }
 
     private Mono<List<T>> sent(Connection connection) {
         return Mono.defer(() -> exchange.apply(connection));
     }
 
-    private static Mono<Void> toAutoCommit(Connection connection) {
-        return Flux.fromIterable(TO_AUTO_COMMIT)
-                .concatMap(sql -> count(connection, sql, List.of()))
-                .then();
+    private static boolean isAutoCommit(Connection connection) {
+        return connection.isAutoCommit() && MySqlSessions.isKnownToAutoCommit(PooledConnections.bare(connection));
+    }
+
+    private static Mono<Boolean> toAutoCommit(Connection connection) {
+        return MySqlSessions.toAutoCommit(
+                PooledConnections.bare(connection), !connection.isAutoCommit(), sql -> texts(connection, sql));
+    }
+
+    private static Mono<List<String>> texts(Connection connection, String sql) {
+        return Mono.defer(() ->
+                read(bound(connection, sql, List.of()), row -> String.valueOf(row.get(0, String.class))));
     }
 }

@@ -1,15 +1,41 @@
 package io.reactivelock.mysql;
 
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.R2dbcException;
+import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BackendConnections;
+import io.reactivelock.sql.internal.MySqlDrivers;
 import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.MySqlSessions;
+import io.reactivelock.sql.internal.PooledConnections;
 import java.time.Duration;
+import java.util.List;
 import reactor.core.publisher.Mono;
 
 /** The application's pool and one dedicated connection, with the errors of MySQL. */
 final class MySqlConnections extends BackendConnections {
     MySqlConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
-        super(pool, direct, replyTimeout, e -> MySqlFailure.of(e).endsConnection());
+        super(pool, direct, replyTimeout);
+    }
+
+    @Override
+    protected boolean isUnusable(Throwable error) {
+        return MySqlFailure.of(error).endsConnection();
+    }
+
+    @Override
+    protected boolean isLost(Throwable error) {
+        return MySqlDrivers.isClosed(error)
+                || (error instanceof R2dbcException && MySqlFailure.of(error).isLoss());
+    }
+
+    /** A proxy that understands SQL ends the statement of a lost client by itself. */
+    @Override
+    protected Mono<Void> interrupt(Connection closed) {
+        return MySqlSessions.directAddress(PooledConnections.bare(closed), MySqlDrivers.greetedId(closed))
+                .map(address -> beside(MySqlCall.count(BackendCall.NO_LOCK, address.kill("CONNECTION"), List.of())))
+                .orElseGet(Mono::empty);
     }
 
     /** Sends a call on the pool, and emits its first row. A reply without a row has an unknown outcome. */

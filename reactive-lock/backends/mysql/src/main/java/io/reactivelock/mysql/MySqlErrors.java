@@ -6,6 +6,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.NoConnectionException;
 import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
@@ -39,6 +40,9 @@ final class MySqlErrors {
             Throwable cause = error.getCause();
             return cause == null ? noConnection(what, timeout) : ofConnecting(what, cause);
         }
+        if (error instanceof MySqlSessions.StatementLogException) {
+            return new LockBackendException(what, Kind.PERMANENT, String.valueOf(error.getMessage()), null);
+        }
         if (error instanceof ForeignTransactionException) {
             return new LockBackendException(what, Kind.TRANSIENT, FOREIGN_HINT, null);
         }
@@ -59,7 +63,7 @@ final class MySqlErrors {
 
     /** Classifies a failure to connect. No statement was sent. */
     private static LockBackendException ofConnecting(String what, Throwable error) {
-        if (MySqlFailure.isRefusedLogin(error)) {
+        if (MySqlFailure.isRefusedLogin(error, MySqlFailure::number)) {
             return failed(
                     what, Kind.PERMANENT, "cannot connect to MySQL; check the user, password and database", error);
         }
@@ -70,6 +74,7 @@ final class MySqlErrors {
     private static LockBackendException ofStatement(String what, Throwable error) {
         return switch (MySqlFailure.of(error)) {
             case UNKNOWN -> failed(what, Kind.UNKNOWN, "no reply from MySQL", error);
+            case CLOSED_IDLE -> failed(what, Kind.TRANSIENT, "the connection was closed", error);
             case INTERRUPTED -> failed(what, Kind.UNKNOWN, "the statement was interrupted", error);
             case EXHAUSTED -> failed(what, Kind.UNKNOWN, "the MySQL server is out of memory or space", error);
             case FOREIGN_TRANSACTION -> failed(what, Kind.TRANSIENT, FOREIGN_HINT, error);

@@ -57,6 +57,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     private final ConnectionFactory pool;
     private final ConnectionFactory direct;
     private final BackendTimes times;
+    private final boolean polls;
     private final MySqlSchema schema;
     private final MySqlConnections connections;
     private final Doorbell doorbell;
@@ -68,13 +69,14 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     /** The names that this client has recently released. Such a lock probably has a row. */
     private final RecentNames freed = new RecentNames();
 
-    private MySqlLockBackend(ConnectionFactory pool, ConnectionFactory direct, BackendTimes times) {
+    private MySqlLockBackend(ConnectionFactory pool, ConnectionFactory direct, BackendTimes times, boolean polls) {
         this.pool = pool;
         this.direct = direct;
         this.times = times;
+        this.polls = polls;
         this.schema = new MySqlSchema(pool, times.replyTimeout());
         this.connections = new MySqlConnections(pool, direct, times.replyTimeout());
-        this.doorbell = new Doorbell(connections, direct, times);
+        this.doorbell = new Doorbell(direct, times, polls);
         this.renewal = new BatchRenewal(connections, doorbell, "reactive_lock", "held_until", "TRUE");
     }
 
@@ -102,7 +104,10 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
      */
     public static MySqlLockBackend create(ConnectionFactory pool, ConnectionFactory direct) {
         return new MySqlLockBackend(
-                Objects.requireNonNull(pool, "pool"), Objects.requireNonNull(direct, "direct"), BackendTimes.DEFAULT);
+                Objects.requireNonNull(pool, "pool"),
+                Objects.requireNonNull(direct, "direct"),
+                BackendTimes.DEFAULT,
+                false);
     }
 
     /**
@@ -117,7 +122,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
      * @throws IllegalArgumentException if the value is out of range
      */
     public MySqlLockBackend claimTime(Duration value) {
-        return new MySqlLockBackend(pool, direct, times.withClaimTime(value));
+        return new MySqlLockBackend(pool, direct, times.withClaimTime(value), polls);
     }
 
     /**
@@ -131,7 +136,20 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
      * @throws IllegalArgumentException if the value is out of range
      */
     public MySqlLockBackend replyTimeout(Duration value) {
-        return new MySqlLockBackend(pool, direct, times.withReplyTimeout(value));
+        return new MySqlLockBackend(pool, direct, times.withReplyTimeout(value), polls);
+    }
+
+    /**
+     * Sets whether the client polls for its signals. By default, a client with waiters sleeps in a statement, and a
+     * release ends that sleep with {@code KILL QUERY}. A polling client never sleeps in the server, and takes no
+     * user-level lock. While it has waiters, it sends up to eight short statements per claim time, and a hand-off takes
+     * up to that interval longer. Clients of both kinds can share locks.
+     *
+     * @param value whether to poll; default false
+     * @return a copy with its own dedicated connections; use it instead of this backend
+     */
+    public MySqlLockBackend polling(boolean value) {
+        return new MySqlLockBackend(pool, direct, times, value);
     }
 
     /**
@@ -178,16 +196,18 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     /** Calls the procedure, unless the lock is probably free and the plain statement takes it. */
     private Mono<AttemptResult> attempt(AcquireCommand command, Duration checkInterval) {
         return Mono.defer(() -> {
-            boolean hasRow = freed.remove(command.name());
-            if (contended.remove(command.name()) || !FreeLockCalls.isUsual(command)) {
-                return acquire(command, checkInterval);
-            }
-            return connections
-                    .onPool(FreeLockCalls.take(command, doorbell.client(), hasRow))
-                    .flatMap(tokens -> tokens.isEmpty() || tokens.get(0) == 0
-                            ? acquire(command, checkInterval)
-                            : Mono.just(new AttemptResult.Granted(tokens.get(0), 1, false, command.leaseTime())));
-        });
+                    boolean hasRow = freed.remove(command.name());
+                    if (contended.remove(command.name()) || !FreeLockCalls.isUsual(command)) {
+                        return acquire(command, checkInterval);
+                    }
+                    return connections
+                            .onPool(FreeLockCalls.take(command, doorbell.client(), hasRow))
+                            .flatMap(tokens -> tokens.isEmpty() || tokens.get(0) == 0
+                                    ? acquire(command, checkInterval)
+                                    : Mono.just(
+                                            new AttemptResult.Granted(tokens.get(0), 1, false, command.leaseTime())));
+                })
+                .doOnNext(reply -> doorbell.demand.attempted(command.holder(), reply));
     }
 
     private Mono<AttemptResult> acquire(AcquireCommand command, Duration checkInterval) {
@@ -203,12 +223,13 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return renewal.renew(renewals);
+        return renewal.renew(renewals).doOnNext(doorbell.demand::renewed);
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
         return Mono.defer(() -> {
+            doorbell.demand.ended(holder);
             freed.add(name);
             return contended.remove(name)
                     ? handOff(name, holder)
@@ -229,7 +250,10 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<Void> leave(String name, Holder holder) {
-        return connections.onlyRow(LockCalls.leave(name, holder)).then();
+        return connections
+                .onlyRow(LockCalls.leave(name, holder))
+                .doFirst(() -> doorbell.demand.ended(holder))
+                .then();
     }
 
     @Override

@@ -58,30 +58,33 @@ final class MySqlPermits implements LockBackend, WaitQueue {
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         return Mono.defer(() -> {
-            List<Object> parameters = List.of(
-                    bytes(command.name()),
-                    bytes(command.holder()),
-                    millis(command.leaseTime()),
-                    millis(doorbell.heardIn(checkInterval)),
-                    doorbell.client(),
-                    millis(times.claimTimeFor(command.leaseTime())),
-                    command.tokenAbove(),
-                    command.permits().count(),
-                    command.permits().limit());
-            return connections.onlyRow(MySqlCall.rows(
-                    command.name(), ACQUIRE, parameters, row -> LockCalls.attempt(row, command.leaseTime())));
-        });
+                    List<Object> parameters = List.of(
+                            bytes(command.name()),
+                            bytes(command.holder()),
+                            millis(command.leaseTime()),
+                            millis(doorbell.heardIn(checkInterval)),
+                            doorbell.client(),
+                            millis(times.claimTimeFor(command.leaseTime())),
+                            command.tokenAbove(),
+                            command.permits().count(),
+                            command.permits().limit());
+                    return connections.onlyRow(MySqlCall.rows(
+                            command.name(), ACQUIRE, parameters, row -> LockCalls.attempt(row, command.leaseTime())));
+                })
+                .doOnNext(reply -> doorbell.demand.attempted(command.holder(), reply));
     }
 
     @Override
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return renewal.renew(renewals);
+        return renewal.renew(renewals).doOnNext(doorbell.demand::renewed);
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
         List<Object> parameters = List.of(bytes(name), bytes(holder));
-        return connections.onlyRow(MySqlCall.rows(name, RELEASE, parameters, row -> number(row, 0) == 1));
+        return connections
+                .onlyRow(MySqlCall.rows(name, RELEASE, parameters, row -> number(row, 0) == 1))
+                .doFirst(() -> doorbell.demand.ended(holder));
     }
 
     @Override

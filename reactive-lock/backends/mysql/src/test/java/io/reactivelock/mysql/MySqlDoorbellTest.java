@@ -105,6 +105,8 @@ class MySqlDoorbellTest {
                 new MySqlFixture(MYSQL.server(), MySqlFixture.DRIVER, "SET sql_mode = '" + mode + "'")) {
             MySqlDatabase root = MYSQL.server().rootIn(own.database);
             Disposable listening = own.backend.signals().subscribe();
+            own.tryAcquire("a", holder());
+            own.enqueue("a", holder());
             String state = mariaDb ? "MASTER_GTID_WAIT" : "User sleep";
 
             await(
@@ -158,7 +160,6 @@ class MySqlDoorbellTest {
 
         fails(backend.signals(), Kind.PERMANENT, "a proxy shares the session");
         assertThat(get(backend.signals().next())).isEqualTo(new WaitSignal.Recheck());
-        awaitSleep();
 
         assertThat(((Queued) get(backend.enqueue(command("a", holder()), CHECK))).checkAfter())
                 .isEqualTo(Duration.ofMillis(125));
@@ -190,6 +191,8 @@ class MySqlDoorbellTest {
 
         StepVerifier.create(fixture.backend.signals())
                 .expectNext(new WaitSignal.Recheck())
+                .then(() -> fixture.enqueue("a", holder()))
+                .then(this::awaitSleep)
                 .then(() -> fixture.execute("KILL CONNECTION " + fixture.query(session)))
                 .expectError(LockBackendException.class)
                 .verify(PATIENCE);

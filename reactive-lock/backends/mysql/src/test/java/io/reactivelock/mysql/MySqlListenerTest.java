@@ -53,6 +53,7 @@ class MySqlListenerTest {
     @DisplayName("F3: a session at READ UNCOMMITTED delivers no hand-off that can still roll back")
     void readsOnlyCommittedSignals() throws SQLException {
         fixture.tryAcquire("a", holder());
+        fixture.enqueue("a", holder());
         String client = fixture.query("SELECT HEX(client) FROM reactive_lock");
         Holder later = holder();
         List<WaitSignal> received = new CopyOnWriteArrayList<>();
@@ -67,7 +68,8 @@ class MySqlListenerTest {
             // The listener's next call deletes the signals that it has seen, and waits for the open transaction.
             await(
                     "the listener has looked",
-                    () -> !received.isEmpty() || hasSession("info LIKE 'DELETE FROM reactive_lock_signal%'"));
+                    () -> !received.isEmpty()
+                            || hasSession("info RLIKE '^DELETE FROM reactive_lock_signal|DO @slep[t]'"));
             statement.execute("ROLLBACK");
         }
 

@@ -1,8 +1,11 @@
 package io.reactivelock.postgresql;
 
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.sql.internal.BackendConnections;
+import io.reactivelock.sql.internal.PooledConnections;
 import java.time.Duration;
+import reactor.core.publisher.Mono;
 
 /**
  * The backend's connections. Notifications share the dedicated connection with the renewals, because PostgreSQL
@@ -10,7 +13,22 @@ import java.time.Duration;
  */
 final class PostgresConnections extends BackendConnections {
     PostgresConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
-        super(pool, direct, replyTimeout, PostgresErrors::isUnusable);
+        super(pool, direct, replyTimeout);
+    }
+
+    @Override
+    protected boolean isUnusable(Throwable error) {
+        return PostgresErrors.isUnusable(error);
+    }
+
+    @Override
+    protected boolean isLost(Throwable error) {
+        return PostgresErrors.isClosed(error);
+    }
+
+    @Override
+    protected Mono<Void> interrupt(Connection closed) {
+        return PooledConnections.cancelRequest(closed);
     }
 
     @Override

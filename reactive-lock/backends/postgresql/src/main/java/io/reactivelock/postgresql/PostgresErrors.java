@@ -8,6 +8,7 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.NoConnectionException;
 import io.reactivelock.sql.internal.SqlValues;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
@@ -158,6 +159,11 @@ final class PostgresErrors {
      */
     static boolean isUnusable(Throwable error) {
         return isLost(error) || READ_ONLY.equals(state(error));
+    }
+
+    /** Returns whether the driver, the network or the server has reported the end of the connection. */
+    static boolean isClosed(Throwable error) {
+        return (error instanceof R2dbcException || error instanceof IOException) && isLost(error);
     }
 
     /**

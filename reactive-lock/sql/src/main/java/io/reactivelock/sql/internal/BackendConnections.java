@@ -2,10 +2,11 @@ package io.reactivelock.sql.internal;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Predicate;
 import reactor.core.publisher.Mono;
+import reactor.util.retry.Retry;
 
 /**
  * Sends a lock backend's calls on the application's pool or on one dedicated connection, and translates their errors.
@@ -14,40 +15,73 @@ import reactor.core.publisher.Mono;
  * <p>Renewals use the dedicated connection because they must not wait for an exhausted pool.
  */
 public abstract class BackendConnections {
-    private final Duration replyTimeout;
-    private final Predicate<Throwable> isUnusable;
+    private final ReplyTimeouts timeouts;
+    private final ReplyTimeouts interrupts = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
     private final ConnectionLender lender;
+    private final ConnectionLender bypass;
     private final DedicatedConnection dedicated;
+    private final Turns turns = new Turns();
 
-    /**
-     * @param isUnusable tells whether the error of a statement, or its timeout, requires a new connection
-     */
-    protected BackendConnections(
-            ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout, Predicate<Throwable> isUnusable) {
-        ReplyTimeouts timeouts = new ReplyTimeouts(replyTimeout);
-        this.replyTimeout = replyTimeout;
-        this.isUnusable = isUnusable;
+    @SuppressWarnings("this-escape") // the dedicated connection calls back only after its first statement
+    protected BackendConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
+        this.timeouts = new ReplyTimeouts(replyTimeout);
         this.lender = new ConnectionLender(pool, timeouts, timeouts);
-        this.dedicated = new DedicatedConnection(direct, timeouts, isUnusable);
+        this.bypass = new ConnectionLender(PooledConnections.bare(direct), interrupts, timeouts);
+        this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::interrupt);
     }
 
     /** Converts any failure of a call to the backend's exception. */
     protected abstract Throwable translate(String what, Throwable error);
 
+    /** Tells whether the error of a statement, or its timeout, requires a new connection. */
+    protected abstract boolean isUnusable(Throwable error);
+
+    /** Tells whether the driver or the server reports the end of the connection. */
+    protected abstract boolean isLost(Throwable error);
+
+    /** Ends the statement of a closed connection on the server. (G12) */
+    protected abstract Mono<Void> interrupt(Connection closed);
+
     public final Duration replyTimeout() {
-        return replyTimeout;
+        return timeouts.length();
     }
 
+    /** Repeats a call whose connection has died, as an idle one can without notice. All calls are idempotent. (A13) */
     public final <T> Mono<List<T>> onPool(BackendCall<T> call) {
-        return translated(
-                call.what(),
-                lender.lendWithDeadline(borrowed -> call.on(borrowed).onErrorResume(e -> {
-                    if (isUnusable.test(e)) {
-                        borrowed.markUnusable();
-                    }
-                    // A client that has cancelled already treats the outcome as unknown.
-                    return borrowed.isCancelled() ? Mono.empty() : Mono.error(e);
-                })));
+        Mono<List<T>> attempt = lender.lendWithDeadline(borrowed -> on(borrowed, call), this::interrupt);
+        return translated(call.what(), Mono.defer(() -> {
+            long start = timeouts.now();
+            return attempt.onErrorResume(this::isLost, lost -> again(attempt, lost, start));
+        }));
+    }
+
+    /** A refusal of the repeat says nothing about the first request, so each failure is an unknown outcome. (A4) */
+    private <T> Mono<T> again(Mono<T> attempt, Throwable lost, long start) {
+        return attempt.retryWhen(Retry.max(Lender.MOST_DEAD).filter(this::isLost))
+                .timeout(replyTimeout().minusNanos(timeouts.now() - start))
+                .onErrorMap(refusal -> {
+                    IOException unknown = new IOException(lost.getMessage(), lost);
+                    unknown.addSuppressed(refusal);
+                    return unknown;
+                });
+    }
+
+    private <T> Mono<List<T>> on(BorrowedConnection borrowed, BackendCall<T> call) {
+        return call.on(borrowed).onErrorResume(e -> {
+            if (isUnusable(e)) {
+                borrowed.markUnusable();
+            }
+            // A client that has cancelled already treats the outcome as unknown.
+            return borrowed.isCancelled() ? Mono.empty() : Mono.error(e);
+        });
+    }
+
+    /** Sends a call on a new connection, because all others may be blocked. At most one of these is open. */
+    protected final Mono<Void> beside(BackendCall<?> call) {
+        return interrupts.limit(turns.take(bypass.lendWithDeadline(
+                        borrowed -> call.on(borrowed.connection()).onErrorComplete(e -> borrowed.isCancelled()),
+                        silent -> Mono.empty())))
+                .then();
     }
 
     public final <T> Mono<List<T>> onDedicated(BackendCall<T> call) {

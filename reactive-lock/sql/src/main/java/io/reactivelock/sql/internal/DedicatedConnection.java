@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -24,12 +25,23 @@ public final class DedicatedConnection {
     private final ConnectionFactory factory;
     private final ReplyTimeouts timeouts;
     private final Predicate<Throwable> isUnusable;
+    private final Function<Connection, Mono<Void>> interrupt;
+
+    /** The server would run a statement from its buffer after the interrupt of an earlier one. (G12) */
+    private final Turns turns = new Turns();
+
     private final AtomicReference<@Nullable CompletableFuture<Connection>> current = new AtomicReference<>();
 
     /**
      * @param isUnusable tells whether the error of a statement, or its timeout, requires a new connection
+     * @param interrupt ends the statement of a closed connection on the server
      */
-    public DedicatedConnection(ConnectionFactory factory, ReplyTimeouts timeouts, Predicate<Throwable> isUnusable) {
+    public DedicatedConnection(
+            ConnectionFactory factory,
+            ReplyTimeouts timeouts,
+            Predicate<Throwable> isUnusable,
+            Function<Connection, Mono<Void>> interrupt) {
+        this.interrupt = interrupt;
         this.factory = factory;
         this.timeouts = timeouts;
         this.isUnusable = isUnusable;
@@ -47,8 +59,15 @@ public final class DedicatedConnection {
     /** Runs a statement on a connection from {@link #get}, with the timeout. Cancelling does not stop the statement. */
     public <T> Mono<T> send(Connection connection, Mono<T> statement) {
         Mono<T> answered = timeouts.limit(statement)
-                .onErrorResume(isUnusable, e -> drop(connection).then(Mono.error(e)));
-        return Mono.fromFuture(answered::toFuture, true);
+                .onErrorResume(isUnusable, e -> drop(connection).then(abandon(connection, e)));
+        return Mono.fromFuture(turns.take(answered)::toFuture, true);
+    }
+
+    private <T> Mono<T> abandon(Connection closed, Throwable error) {
+        if (error instanceof TimeoutException) {
+            Lender.briefly(Mono.defer(() -> interrupt.apply(closed))).subscribe();
+        }
+        return Mono.error(error);
     }
 
     private CompletableFuture<Connection> future() {

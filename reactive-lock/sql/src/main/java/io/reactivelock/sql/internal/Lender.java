@@ -1,12 +1,15 @@
 package io.reactivelock.sql.internal;
 
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Operators;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
@@ -19,6 +22,20 @@ import reactor.util.context.ContextView;
  * point.
  */
 public class Lender<B extends Borrowed> {
+    /** The texts with which r2dbc-pool, or a driver in its validation query, reports a connection that died while idle. */
+    private static final Pattern DEAD = Pattern.compile("validation failed|[Cc]onnection is close");
+
+    /** More than most pools have connections. Each failed request removes at least one dead connection. */
+    static final int MOST_DEAD = 64;
+
+    /** The time for the interrupt of an abandoned statement, before its connection makes room for another. */
+    private static final Duration INTERRUPT = Duration.ofMillis(500);
+
+    /** The time for the whole interrupt. It needs a new connection, which can take longer than a short reply timeout. */
+    public static final Duration LONGEST_INTERRUPT = Duration.ofSeconds(30);
+
+    private static final Logger LOG = Loggers.getLogger(Lender.class);
+
     private final Mono<B> request;
     private final ReplyTimeouts connecting;
 
@@ -40,6 +57,23 @@ public class Lender<B extends Borrowed> {
         return context.hasKey(Lender.class);
     }
 
+    /**
+     * Starts the interrupt of a statement that its client has given up, and waits briefly. The server does not notice a
+     * closed socket while a statement waits for a lock, so the session would stay beside its successor. (G12)
+     */
+    public static Mono<Void> briefly(Mono<Void> interrupt) {
+        return Mono.defer(() -> interrupt
+                .doOnError(e -> LOG.debug("Could not interrupt an abandoned statement", e))
+                .onErrorComplete()
+                .cache()
+                .timeout(INTERRUPT, Mono.empty()));
+    }
+
+    private static boolean isDead(@Nullable Throwable error) {
+        return error != null
+                && (DEAD.matcher(String.valueOf(error.getMessage())).find() || isDead(error.getCause()));
+    }
+
     /** Lends a connection for any length of time. The work must limit its own statements. */
     public final <T> Mono<T> lend(Function<B, Mono<T>> work) {
         return lend(work, null);
@@ -48,7 +82,7 @@ public class Lender<B extends Borrowed> {
     /**
      * @param abort makes the deadline cover the work too, and ends the session of work that misses it
      */
-    final <T> Mono<T> lend(Function<B, Mono<T>> work, @Nullable Consumer<B> abort) {
+    final <T> Mono<T> lend(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort) {
         return Mono.create(sink -> new Loan<>(work, abort, sink).start());
     }
 
@@ -61,14 +95,16 @@ public class Lender<B extends Borrowed> {
     /** One subscription. The event that moves the state to {@code ENDED} decides the outcome. */
     private final class Loan<T> extends ReplyTimeouts.Wait {
         private final Function<B, Mono<T>> work;
-        private final @Nullable Consumer<B> abort;
+        private final @Nullable Function<B, Mono<Void>> abort;
         private final MonoSink<T> sink;
         private final Context context;
         private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
         private volatile @Nullable B borrowed;
+        private volatile Mono<Void> aborted = Mono.empty();
         private @Nullable T value;
+        private int dead;
 
-        Loan(Function<B, Mono<T>> work, @Nullable Consumer<B> abort, MonoSink<T> sink) {
+        Loan(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort, MonoSink<T> sink) {
             this.work = work;
             this.abort = abort;
             this.sink = sink;
@@ -78,8 +114,21 @@ public class Lender<B extends Borrowed> {
         void start() {
             connecting.begin(this);
             sink.onCancel(this::cancel);
+            ask();
+        }
+
+        private void ask() {
             if (state.get() == State.WAITING) {
-                request.subscribe(this::granted, this::refused, this::requireGrant, context);
+                request.subscribe(this::granted, this::failed, this::requireGrant, context);
+            }
+        }
+
+        /** After a restart of the server, a pool gives up at its second dead connection. (A13) */
+        private void failed(Throwable error) {
+            if (isDead(error) && dead++ < MOST_DEAD) {
+                ask();
+            } else {
+                refused(error);
             }
         }
 
@@ -120,9 +169,13 @@ public class Lender<B extends Borrowed> {
         void expired() {
             refused(null);
             B silent = borrowed;
-            if (abort != null && silent != null && end(State.WORKING)) {
+            if (abort == null || silent == null) {
+                return;
+            }
+            aborted = Mono.defer(() -> abort.apply(silent)).cache();
+            if (end(State.WORKING)) {
                 // Closing fails the pending statement, and finish() then returns the connection to its pool.
-                abort.accept(silent);
+                aborted.subscribe();
                 if (!silent.isCancelled()) {
                     sink.error(connecting.timeout());
                 }
@@ -135,7 +188,7 @@ public class Lender<B extends Borrowed> {
                 lent.giveBack(context, () -> signal(lent, error));
             } else {
                 lent.markUnusable();
-                lent.giveBack(context, () -> {});
+                aborted.subscribe(null, null, () -> lent.giveBack(context, () -> {}));
             }
         }
 

@@ -1,6 +1,7 @@
 package io.reactivelock.sql.internal;
 
 import io.r2dbc.spi.R2dbcException;
+import java.util.function.ToIntFunction;
 
 /**
  * The kind of a MySQL or MariaDB error, by its number. The drivers disagree on the classes of exceptions, and one of
@@ -25,6 +26,8 @@ public enum MySqlFailure {
      * it may have committed, or have left its transaction open.
      */
     EXHAUSTED,
+    /** The statement had no effect, because the server had closed the idle session. */
+    CLOSED_IDLE,
     /** The reply is missing, or the server ended the session. The statement may have committed. */
     UNKNOWN;
 
@@ -33,16 +36,23 @@ public enum MySqlFailure {
     private static final int PROCEDURE_EXISTS = 1304;
 
     public static MySqlFailure of(Throwable failure) {
-        return switch (number(failure)) {
+        return of(number(failure));
+    }
+
+    /** Classifies a number for the backend and for the guard. */
+    public static MySqlFailure of(int number) {
+        return switch (number) {
             case 0, 2006, 2013, 9000 -> UNKNOWN; // not from the server; 9000 is r2dbc-mariadb's own
-            case 1053, 1152, 1184, 1927, 3169, 4031 -> UNKNOWN; // shutdown, session killed or idle for too long
+            case 1053, 1152, 1184, 1927, 3169 -> UNKNOWN; // shutdown, or a killed session
+            case 9001 -> UNKNOWN; // ProxySQL has no server, possibly for its repeat of the statement
+            case 4031 -> CLOSED_IDLE;
             case 1154, 1156, 1157, 1158, 1159, 1160, 1161 -> UNKNOWN; // the server's network errors
             case 1180, 3100 -> UNKNOWN; // failure during the commit, or in its replication
             case 1290, 1792, 1836 -> NOT_PRIMARY; // read-only server or session
             case 1047, 3032 -> NOT_PRIMARY; // Galera node outside the primary component, offline mode
             case 1399, 1568 -> FOREIGN_TRANSACTION;
             case 1317, 1969, 3024 -> INTERRUPTED;
-            case 1205, 1206, 1213, 3572 -> TRANSIENT; // row locks; Galera reports a conflict as a deadlock
+            case 1015, 1205, 1206, 1213, 3572 -> TRANSIENT; // locks; Galera reports a conflict as a deadlock
             case 1020, 3101 -> TRANSIENT; // snapshot conflict, conflict in group replication
             case 1412, 1615 -> TRANSIENT; // concurrent DDL
             case 1040, 1203, 1226, 1461, 1637 -> TRANSIENT; // limits of connections, statements and transactions
@@ -58,20 +68,22 @@ public enum MySqlFailure {
         return this != PERMANENT && this != TRANSIENT;
     }
 
+    /** Returns whether a failure of this kind reports the end of the connection. */
+    public boolean isLoss() {
+        return this == UNKNOWN || this == CLOSED_IDLE;
+    }
+
     /**
      * Returns whether a failure to connect lasts until the user, its password or the database is repaired.
      * r2dbc-mariadb wraps the server's refusal, and drops its number during MySQL's default authentication.
      */
-    public static boolean isRefusedLogin(Throwable failure) {
+    public static boolean isRefusedLogin(Throwable failure, ToIntFunction<Throwable> numbers) {
         Throwable cause = failure.getCause();
-        return isRefusal(failure) || (cause != null && isRefusal(cause));
-    }
-
-    private static boolean isRefusal(Throwable failure) {
-        return switch (number(failure)) {
+        return switch (numbers.applyAsInt(failure)) {
             case 1044, 1045, 1049, 1130, 1251, 1698, 1820, 1862, 3118, 3159, 4151 -> true;
-            case 0 -> String.valueOf(failure.getMessage()).startsWith("Access denied for user");
-            default -> false;
+            default ->
+                String.valueOf(failure.getMessage()).startsWith("Access denied for user")
+                        || (cause != null && isRefusedLogin(cause, numbers));
         };
     }
 

@@ -1,5 +1,6 @@
 package io.reactivelock.sql.internal;
 
+import io.r2dbc.postgresql.api.PostgresqlConnection;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Wrapped;
@@ -27,6 +28,11 @@ public final class PooledConnections {
         return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
                 ? bare(inner)
                 : factory;
+    }
+
+    /** Interrupts a statement on PostgreSQL. If a wrapper hides the driver, the statement ends by itself. */
+    public static Mono<Void> cancelRequest(Connection connection) {
+        return bare(connection) instanceof PostgresqlConnection driver ? driver.cancelRequest() : Mono.empty();
     }
 
     /** Returns a connection to its pool, or {@linkplain #discard discards} it, and then runs the callback. */
@@ -69,7 +75,7 @@ public final class PooledConnections {
      * stopped delivering buffered messages, so a close from within that delivery never returns.
      */
     private static void close(Connection connection, ReplyTimeouts timeouts, Context context, Runnable then) {
-        Mono<Void> close = ForcedClose.close(connection);
+        Mono<Void> close = MySqlDrivers.close(connection);
         Closing closing = new Closing(timeouts, then);
         (bare(connection) == connection ? close.subscribeOn(Schedulers.parallel()) : close)
                 .subscribe(null, closing::failed, closing::completed, context);

@@ -60,7 +60,7 @@ public final class ReplyTimeouts {
         return first;
     }
 
-    private long now() {
+    long now() {
         return scheduler.now(TimeUnit.NANOSECONDS);
     }
 

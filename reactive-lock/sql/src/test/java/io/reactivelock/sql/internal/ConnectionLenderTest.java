@@ -52,12 +52,14 @@ class ConnectionLenderTest {
         Factory factory = new Factory(Mono.just(unpooled(() -> closers.add(Thread.currentThread()))));
 
         new ConnectionLender(factory, patient, patient)
-                .lendWithDeadline(borrowed -> {
-                    if (outcome.equals("unusable")) {
-                        borrowed.markUnusable();
-                    }
-                    return outcome.equals("error") ? Mono.error(new IllegalStateException()) : Mono.just(1);
-                })
+                .lendWithDeadline(
+                        borrowed -> {
+                            if (outcome.equals("unusable")) {
+                                borrowed.markUnusable();
+                            }
+                            return outcome.equals("error") ? Mono.error(new IllegalStateException()) : Mono.just(1);
+                        },
+                        closed -> Mono.empty())
                 .onErrorComplete(IllegalStateException.class)
                 .block(PATIENCE);
 
@@ -106,7 +108,7 @@ class ConnectionLenderTest {
     @Test
     @DisplayName("G10: one deadline covers the wait and the work, and closes the silent connection")
     void sharesTheDeadline() {
-        StepVerifier.create(lender.lendWithDeadline(borrowed -> reply.asMono()))
+        StepVerifier.create(lender.lendWithDeadline(borrowed -> reply.asMono(), closed -> Mono.empty()))
                 .then(() -> time.advanceTimeBy(LIMIT.minusSeconds(1)))
                 .then(() -> grant.tryEmitValue(pooled))
                 .then(() -> time.advanceTimeBy(Duration.ofSeconds(1)))
@@ -122,7 +124,9 @@ class ConnectionLenderTest {
     @DisplayName("G10: a cancel leaves the statement running, and the deadline still closes its connection")
     void keepsTheDeadlineAfterACancel() {
         grant.tryEmitValue(pooled);
-        lender.lendWithDeadline(borrowed -> reply.asMono()).subscribe().dispose();
+        lender.lendWithDeadline(borrowed -> reply.asMono(), closed -> Mono.empty())
+                .subscribe()
+                .dispose();
         assertThat(reply.currentSubscriberCount()).isOne();
         assertThat(events).isEmpty();
 
@@ -134,7 +138,8 @@ class ConnectionLenderTest {
     @DisplayName("a deadline during the return neither closes the connection nor hides the result")
     void sparesAReturnedConnection() {
         grant.tryEmitValue(pooled);
-        lender.lendWithDeadline(borrowed -> reply.asMono()).subscribe(events::add, events::add);
+        lender.lendWithDeadline(borrowed -> reply.asMono(), closed -> Mono.empty())
+                .subscribe(events::add, events::add);
         time.advanceTimeBy(LIMIT.minusSeconds(1));
         reply.tryEmitValue("rows");
 

@@ -7,6 +7,8 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.MySqlSessions;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.regex.Matcher;
@@ -27,24 +29,9 @@ public final class MySqlErrors {
     /** The number with which an enforced table rejects a write. */
     public static final int UNGUARDED = 31105;
 
-    /** The number with which a read-only server rejects a write. */
-    private static final int READ_ONLY = 1290;
-
     private static final int STALE = 31101;
     private static final int LOCK_TIMEOUT = 1205;
     private static final Pattern HIGHEST = Pattern.compile("the token is stale, the highest is (\\d+)");
-
-    /** Shutdown, failed reads and writes of packets, and killed sessions. */
-    private static final Set<Integer> CLOSED = Set.of(1053, 1152, 1158, 1159, 1160, 1161, 1927, 2006, LOST, 3169);
-
-    /** A killed or timed-out statement. A procedure stops without its handlers, and its transaction stays open. */
-    private static final Set<Integer> INTERRUPTED = Set.of(1317, 1969, 3024);
-
-    /** A lack of memory, stack or space. The server can treat it as fatal, and then skips the handlers too. */
-    private static final Set<Integer> EXHAUSTED = Set.of(3, 5, 1021, 1037, 1038, 1041, 1114, 1436, 4081, 4082);
-
-    /** A read-only server, a cluster node without a quorum, and an idle session that the server has closed. */
-    private static final Set<Integer> NOT_SERVING = Set.of(READ_ONLY, 1836, 1047, 4031);
 
     private final ToIntFunction<Throwable> numbers;
 
@@ -57,7 +44,7 @@ public final class MySqlErrors {
 
     /** Translates a failure to get a connection. A rejected login and an unknown database are permanent. */
     public FencingException ofConnecting(String what, Throwable error) {
-        Kind kind = Set.of(1044, 1045, 1049).contains(numbers.applyAsInt(error)) ? Kind.PERMANENT : Kind.TRANSIENT;
+        Kind kind = MySqlFailure.isRefusedLogin(error, numbers) ? Kind.PERMANENT : Kind.TRANSIENT;
         return failed(what, kind, "no connection: " + error.getMessage(), error);
     }
 
@@ -107,7 +94,10 @@ public final class MySqlErrors {
 
     /** Translates the error of one of the guard's own statements. Every database error becomes a guard exception. */
     public Throwable own(String what, Stage stage, Throwable error) {
-        if (EXHAUSTED.contains(numbers.applyAsInt(error))) {
+        if (error instanceof MySqlSessions.StatementLogException) {
+            return failed(what, Kind.PERMANENT, String.valueOf(error.getMessage()), null);
+        }
+        if (kind(numbers.applyAsInt(error)) == MySqlFailure.EXHAUSTED) {
             String message = "the server is out of memory or space: " + error.getMessage();
             return stage == Stage.COMMIT
                     ? failed(what, Kind.UNKNOWN, "no confirmation, so it may have been committed: " + message, error)
@@ -121,8 +111,7 @@ public final class MySqlErrors {
 
     /** Translates the error of a check on the caller's connection, which the guard cannot replace. (E18) */
     public Throwable ofCaller(String what, Throwable error) {
-        int number = numbers.applyAsInt(error);
-        return number == READ_ONLY || number == 1836
+        return kind(numbers.applyAsInt(error)) == MySqlFailure.NOT_PRIMARY
                 ? failed(what, Kind.PERMANENT, "not the primary, or read-only: " + error.getMessage(), error)
                 : own(what, Stage.OPEN, error);
     }
@@ -147,16 +136,18 @@ public final class MySqlErrors {
 
     /** Tells whether the connection must be closed after this error or its direct cause. (G10) */
     public boolean endsConnection(Throwable error) {
-        int number = numberOrCause(error);
-        return CLOSED.contains(number)
-                || INTERRUPTED.contains(number)
-                || EXHAUSTED.contains(number)
-                || NOT_SERVING.contains(number);
+        MySqlFailure kind = kind(numberOrCause(error));
+        return kind.endsConnection() && kind != MySqlFailure.FOREIGN_TRANSACTION;
+    }
+
+    /** Tells whether the connection or a reply was lost. */
+    public boolean isLost(Throwable error) {
+        return kind(numbers.applyAsInt(error)).isLoss();
     }
 
     /** Tells whether a call found a transaction that it did not begin, and left that transaction alone. */
     public boolean isForeignTransaction(Throwable error) {
-        return numbers.applyAsInt(error) == 1568;
+        return kind(numbers.applyAsInt(error)) == MySqlFailure.FOREIGN_TRANSACTION;
     }
 
     /** Tells whether a savepoint has ended with its transaction. */
@@ -218,26 +209,28 @@ public final class MySqlErrors {
 
     private static @Nullable FencingException translate(String what, Stage stage, int number, Throwable cause) {
         String message = String.valueOf(cause.getMessage());
-        // 1180 and 3100 are failures within the commit
-        if (CLOSED.contains(number) || INTERRUPTED.contains(number) || number == 1180 || number == 3100) {
-            return stage == Stage.COMMIT
-                    ? failed(what, Kind.UNKNOWN, "no confirmation, so it may have been committed: " + message, cause)
-                    : failed(what, Kind.TRANSIENT, "interrupted before the commit: " + message, cause);
-        }
-        if (NOT_SERVING.contains(number)) {
-            return notServing(what, message, cause);
-        }
-        return switch (number) {
-            case 31102, UNGUARDED, 31108 -> failed(what, Kind.PERMANENT, message, cause);
-            case 31103 -> FenceErrors.autoCommit(what);
-            case 1568 -> FenceErrors.transactionOpen(what);
-            // lock timeouts, deadlock or cluster conflict, old snapshots, too many connections, full disk or lock table
-            case LOCK_TIMEOUT, 3572, 1213, 3101, 1020, 31104, 1040, 1203, 1021, 1206 ->
-                failed(what, Kind.TRANSIENT, message, cause);
-            // no such table, no such procedure or savepoint
-            case 1146, 1305 -> missing(what, message, cause);
-            default -> null;
+        return switch (kind(number)) {
+            case UNKNOWN, INTERRUPTED ->
+                stage == Stage.COMMIT
+                        ? failed(
+                                what, Kind.UNKNOWN, "no confirmation, so it may have been committed: " + message, cause)
+                        : failed(what, Kind.TRANSIENT, "interrupted before the commit: " + message, cause);
+            case NOT_PRIMARY, CLOSED_IDLE -> notServing(what, message, cause);
+            case FOREIGN_TRANSACTION -> FenceErrors.transactionOpen(what);
+            case TRANSIENT -> failed(what, Kind.TRANSIENT, message, cause);
+            case EXHAUSTED, PERMANENT ->
+                switch (number) {
+                    case 31102, UNGUARDED, 31108 -> failed(what, Kind.PERMANENT, message, cause);
+                    case 31103 -> FenceErrors.autoCommit(what);
+                    case 31104, 1021 -> failed(what, Kind.TRANSIENT, message, cause); // an old snapshot, a full disk
+                    case 1146, 1305 -> missing(what, message, cause); // no such table, procedure or savepoint
+                    default -> null;
+                };
         };
+    }
+
+    private static MySqlFailure kind(int number) {
+        return number == NONE ? MySqlFailure.PERMANENT : MySqlFailure.of(number);
     }
 
     private static @Nullable FencingException missing(String what, String message, Throwable cause) {

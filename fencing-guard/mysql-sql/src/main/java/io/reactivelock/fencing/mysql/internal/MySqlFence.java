@@ -71,7 +71,8 @@ public final class MySqlFence {
     }
 
     /**
-     * Returns the call that begins a guarded transaction. It replies with a {@link MySqlBegin}. End the transaction
+     * Returns the call that begins a guarded transaction. It replies with 1 if the work must run, or else 0, and with
+     * the address of the session. End the transaction
      * with {@link #COMMIT}. After any error but a foreign transaction, send {@link MySqlTransaction#ROLLBACK} and
      * {@link MySqlTransaction#RESET}.
      *

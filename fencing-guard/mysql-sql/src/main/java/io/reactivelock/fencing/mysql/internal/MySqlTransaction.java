@@ -11,10 +11,6 @@ import java.util.List;
  * statements are not committed, and a savepoint proves at the end that the transaction is still the same. (E5)
  */
 public final class MySqlTransaction {
-    /** Replies with one text for {@link MySqlBegin#parse}. */
-    public static final String ADDRESS =
-            "SELECT CONCAT_WS(' ', 1, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname)";
-
     /** Fails if the transaction has ended. Send it before {@link #COMMIT}. */
     public static final String STILL_OPEN = "RELEASE SAVEPOINT fencing_guard";
 

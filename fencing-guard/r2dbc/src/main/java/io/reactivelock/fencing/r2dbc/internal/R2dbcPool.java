@@ -10,21 +10,17 @@ import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.internal.Transactions;
 import io.reactivelock.fencing.mysql.internal.MySqlErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.sql.internal.MySqlDrivers;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
-import java.io.IOException;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
-import reactor.netty.channel.AbortedException;
 
 /** An application's {@link ConnectionFactory} as a source of sessions. */
 public final class R2dbcPool implements SqlPool<Connection> {
-    /** The message with which r2dbc-mysql fails the statements that were waiting when their connection broke. */
-    private static final String QUEUE_DISPOSED = "Request queue was disposed";
-
     private final ConnectionFactory factory;
     private final boolean isMySql;
     private final ReplyTimeouts timeouts;
@@ -32,6 +28,10 @@ public final class R2dbcPool implements SqlPool<Connection> {
     private R2dbcPool(ConnectionFactory factory, FencingGuardOptions options) {
         this.factory = Objects.requireNonNull(factory, "pool");
         this.isMySql = isMySql(factory);
+        if (isMySql && MySqlDrivers.replaysTransactions(factory)) {
+            throw new IllegalArgumentException("transactionReplay must be false: the driver would repeat a transaction"
+                    + " that has committed, or whose reads are outdated");
+        }
         this.timeouts =
                 new ReplyTimeouts(Objects.requireNonNull(options, "options").replyTimeout());
     }
@@ -103,9 +103,6 @@ public final class R2dbcPool implements SqlPool<Connection> {
     }
 
     private static boolean isLost(Throwable error) {
-        return error instanceof TimeoutException
-                || error instanceof IOException
-                || error instanceof AbortedException
-                || (error instanceof IllegalStateException && QUEUE_DISPOSED.equals(error.getMessage()));
+        return error instanceof TimeoutException || MySqlDrivers.isClosed(error);
     }
 }

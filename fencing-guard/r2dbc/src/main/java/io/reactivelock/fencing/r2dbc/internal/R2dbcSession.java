@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
-import io.r2dbc.postgresql.api.PostgresqlConnection;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.ValidationDepth;
@@ -8,6 +7,7 @@ import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.sql.internal.MySqlDrivers;
 import io.reactivelock.sql.internal.PooledConnections;
 import java.util.List;
 import java.util.Objects;
@@ -76,12 +76,14 @@ record R2dbcSession(R2dbcPool pool, Connection connection, boolean isBorrowed) i
         return R2dbcHandle.of(this, gate);
     }
 
-    /** A wrapper can hide the driver. The statement then ends by itself, at the latest with its lock timeout. */
+    @Override
+    public long greetedId() {
+        return MySqlDrivers.greetedId(connection);
+    }
+
     @Override
     public Mono<Void> interrupt() {
-        return PooledConnections.bare(connection) instanceof PostgresqlConnection driver
-                ? driver.cancelRequest()
-                : Mono.empty();
+        return PooledConnections.cancelRequest(connection);
     }
 
     @Override

@@ -13,16 +13,19 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param claimTime Time that a waiter has to claim a lock after a hand-off, from 10 ms to 1 minute.
  * @param replyTimeout Maximum time that a call waits for a connection and its reply. Keep it below a third of the lease
  *     time.
+ * @param polling Whether to poll for hand-offs, instead of sleeping in the server until a release ends that statement.
  */
 @ConfigurationProperties("reactive-lock.mysql")
 record MySqlLockProperties(
         @Nullable InitializeSchema initializeSchema,
         @DefaultValue("1s") Duration claimTime,
-        @DefaultValue("5s") Duration replyTimeout) {
+        @DefaultValue("5s") Duration replyTimeout,
+        @DefaultValue("false") boolean polling) {
     MySqlLockBackend configured(MySqlLockBackend backend) {
         MySqlLockBackend claiming =
                 PropertyRule.apply("reactive-lock.mysql.claim-time", claimTime, () -> backend.claimTime(claimTime));
         return PropertyRule.apply(
-                "reactive-lock.mysql.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout));
+                        "reactive-lock.mysql.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout))
+                .polling(polling);
     }
 }

@@ -1,0 +1,31 @@
+package io.reactivelock.fencing.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.reactivelock.fencing.FencingGuardException;
+import java.lang.reflect.Proxy;
+import org.junit.jupiter.api.Test;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
+
+/** A class keeps the logger that it got first, so no other test of this module may load the gate. */
+class GateTest {
+    @Test
+    void logsALateStatementWithItsResource() { // E22
+        TestLogger log = new TestLogger();
+        Loggers.useCustomLoggers(name -> log);
+        try {
+            SqlSession<?> unused = (SqlSession<?>) Proxy.newProxyInstance(
+                    Gate.class.getClassLoader(), new Class<?>[] {SqlSession.class}, (self, method, values) -> null);
+            Gate gate = new Gate("write to resource 'order:7'", unused, false);
+            gate.revoke();
+
+            assertThatExceptionOfType(FencingGuardException.class).isThrownBy(() -> gate.admit(null));
+
+            assertThat(log.getErrContent()).contains("WARN", "order:7", "the work has ended");
+        } finally {
+            Loggers.resetLoggerFactory();
+        }
+    }
+}

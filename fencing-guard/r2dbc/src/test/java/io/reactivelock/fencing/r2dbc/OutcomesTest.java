@@ -1,0 +1,10 @@
+package io.reactivelock.fencing.r2dbc;
+
+import org.junit.jupiter.api.Tag;
+
+@Tag("long")
+class OutcomesTest extends OutcomesContract.OnPostgres {
+    OutcomesTest() {
+        super(R2dbcSubject.onPostgres());
+    }
+}
