@@ -1,19 +1,26 @@
 package io.reactivelock.fencing.redis;
 
+import io.lettuce.core.AbstractRedisReactiveCommands;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.reactive.RedisScriptingReactiveCommands;
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.RecordFencingGuard;
+import java.io.IOException;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * A fencing guard that rejects writes of stale holders to a Redis key. The resource is the key. Its fence is a second
@@ -29,9 +36,19 @@ import reactor.core.publisher.Mono;
  * <p>The fence is as durable as the data: a failover that loses writes can lose the last advance, and a restored backup
  * has an old fence. The server must not evict keys.
  *
+ * <p>In a Cluster, a key with a closing brace needs a hash tag. The keys {@code a} and <code>{a}</code> share one fence,
+ * so an advance of {@code a} fails once <code>{a}</code> has advanced. Both failures are permanent.
+ *
+ * <p>Lettuce sends a command again if its reply is lost with the connection. The guard then runs no script of {@link
+ * #eval} again, and reports each failure as an unknown outcome. It cannot see these repeats through a wrapper of
+ * Lettuce's commands: a script can then run twice, and every failed write has an unknown outcome.
+ *
  * <p>Thread-safe. The guard neither closes nor replaces the connection. See {@code docs/fencing-other-stores.md}.
  */
 public final class RedisFencingGuard extends RecordFencingGuard {
+    private static final Logger LOG = Loggers.getLogger(RedisFencingGuard.class);
+    private static final AtomicBoolean WARNED_OF_WRAPPER = new AtomicBoolean();
+
     /** The scripts add a text to this code: Redis 7 and Valkey put ERR before an error of one word. */
     private static final String REFUSED = "FENCED";
 
@@ -57,6 +74,17 @@ public final class RedisFencingGuard extends RecordFencingGuard {
             redis.call('SET', KEYS[1], token .. ' ' .. holder)
             """;
 
+    /** KEYS[2] is the marker. */
+    private static final String ADVANCE_BRACED = ADVANCE + "redis.call('SET', KEYS[2], 'braced')";
+
+    private static final String ADVANCE_UNTAGGED = """
+            if redis.call('GET', KEYS[2]) == 'braced' then
+              return redis.error_reply('FOREIGNKEY the keys x and {x} share one fence, which {x} uses; rename one key')
+            end
+            """ + ADVANCE;
+
+    private static final String SET = "return redis.call('SET', KEYS[1], ARGV[1], 'KEEPTTL')";
+
     private static final String REPLACE = COMPARE + """
             if not fence then
               return redis.error_reply('FENCED the key has no fence')
@@ -73,9 +101,21 @@ public final class RedisFencingGuard extends RecordFencingGuard {
 
     private final RedisScriptingReactiveCommands<String, String> commands;
 
+    /** Null if the commands are a wrapper. */
+    private final @Nullable ScriptSender sender;
+
     private RedisFencingGuard(RedisScriptingReactiveCommands<String, String> commands, FencingGuardOptions options) {
         super(options);
         this.commands = Objects.requireNonNull(commands, "commands");
+        this.sender = commands instanceof AbstractRedisReactiveCommands<String, String> lettuce
+                ? new ScriptSender(lettuce)
+                : null;
+        if (sender == null && !WARNED_OF_WRAPPER.getAndSet(true)) {
+            LOG.warn(
+                    "A script of RedisFencingGuard can run twice after a reconnect, because {} is no class of Lettuce;"
+                            + " pass connection.reactive()",
+                    commands.getClass().getName());
+        }
     }
 
     /**
@@ -112,8 +152,7 @@ public final class RedisFencingGuard extends RecordFencingGuard {
      * @return a Mono that completes when the value is written
      */
     public Mono<Void> set(String key, FencingToken token, String value) {
-        return eval(key, token, "return redis.call('SET', KEYS[1], ARGV[1], 'KEEPTTL')", ScriptOutputType.STATUS, value)
-                .then();
+        return write(key, token, SET, true, ScriptOutputType.STATUS, value).then();
     }
 
     /**
@@ -127,8 +166,8 @@ public final class RedisFencingGuard extends RecordFencingGuard {
     }
 
     /**
-     * Checks the fence and runs a script on the key, atomically. The holder must have advanced. After an unknown
-     * outcome, read the key before you repeat the call.
+     * Checks the fence and runs a script on the key, atomically. The holder must have advanced. The script runs at
+     * most once. After an unknown outcome, read the key before you repeat the call.
      *
      * @param key the key, which is the resource; {@code KEYS[1]} in the script
      * @param token the lease's fencing token
@@ -139,36 +178,67 @@ public final class RedisFencingGuard extends RecordFencingGuard {
      * @return the script's result, or empty for nil
      */
     public <T> Mono<T> eval(String key, FencingToken token, String script, ScriptOutputType type, String... arguments) {
-        String[] all = Stream.concat(Stream.of(arguments), Stream.of(token.value() + " " + token.holder()))
+        return write(key, token, script, false, Objects.requireNonNull(type, "type"), arguments);
+    }
+
+    private <T> Mono<T> write(
+            String key,
+            FencingToken token,
+            String script,
+            boolean repeatable,
+            ScriptOutputType type,
+            String... arguments) {
+        String[] keys = {key, FenceKeys.fence(key)};
+        String[] values = Stream.concat(Stream.of(arguments), Stream.of(token.value() + " " + token.holder()))
                 .toArray(String[]::new);
-        Flux<T> sent = commands.eval(CHECK + script, type, new String[] {key, fenceKey(key)}, all);
-        return guarded(
-                key,
-                token,
-                sent.onErrorResume(RedisFencingGuard::isRefusal, e -> refused()).next());
+        Flux<T> sent = sender == null
+                ? commands.<T>eval(CHECK + script, type, keys, values).onErrorMap(ScriptSender::unknown)
+                : sender.eval(CHECK + script, repeatable, type, keys, values);
+        return guarded(key, token, explained(key, sent).next());
     }
 
     @Override
     protected Mono<Void> raise(String key, FencingToken token) {
-        return store(ADVANCE, key, token.value(), token.holder().toString());
+        StoredFence fence = new StoredFence(token.value(), token.holder().toString());
+        if (FenceKeys.isBraced(key)) {
+            return store(ADVANCE_BRACED, key, fence, FenceKeys.fence(key), FenceKeys.marker(key));
+        }
+        if (FenceKeys.hasHashTag(key)) {
+            return store(ADVANCE, key, fence, FenceKeys.fence(key));
+        }
+        // With the key itself, a Cluster already rejects the advance if the fence has another slot.
+        return store(ADVANCE_UNTAGGED, key, fence, FenceKeys.fence(key), FenceKeys.marker(key), key);
     }
 
     @Override
     protected Mono<Void> replaceFence(String key, StoredFence fence) {
-        return store(REPLACE, key, fence.token(), fence.holder());
+        return store(REPLACE, key, fence, FenceKeys.fence(key));
     }
 
-    private Mono<Void> store(String script, String key, long token, String holder) {
-        return commands.eval(
-                        script, ScriptOutputType.STATUS, new String[] {fenceKey(key)}, String.valueOf(token), holder)
-                .onErrorResume(RedisFencingGuard::isRefusal, e -> refused())
-                .then();
+    /** A wrapper's refusal stays one: a higher fence has replaced any effect, and {@code withLock} needs its token. */
+    private Mono<Void> store(String script, String key, StoredFence fence, String... keys) {
+        String[] values = {String.valueOf(fence.token()), fence.holder()};
+        Flux<String> sent = sender == null
+                ? commands.<String>eval(script, ScriptOutputType.STATUS, keys, values)
+                        .onErrorMap(e -> !hasCode(e, REFUSED), ScriptSender::unknown)
+                : sender.eval(script, true, ScriptOutputType.STATUS, keys, values);
+        return explained(key, sent).then();
+    }
+
+    private static <T> Flux<T> explained(String key, Flux<T> sent) {
+        return sent.onErrorResume(e -> hasCode(e, REFUSED), e -> refused())
+                .onErrorMap(
+                        e -> hasCode(e, "CROSSSLOT") || hasCode(e, "ERR CROSSSLOT"),
+                        e -> new FencingGuardException(
+                                Kind.PERMANENT,
+                                "in a Cluster, a key with '}' needs a hash tag such as {name}, unlike '%.200s'"
+                                        .formatted(key),
+                                e));
     }
 
     @Override
     protected Mono<StoredFence> read(String key) {
-        return commands.<String>eval(
-                        "return redis.call('GET', KEYS[1])", ScriptOutputType.VALUE, new String[] {fenceKey(key)})
+        return commands.<String>eval("return redis.call('GET', KEYS[1])", ScriptOutputType.VALUE, FenceKeys.fence(key))
                 .next()
                 .map(fence -> fence.split(" ", -1))
                 .map(parts -> new StoredFence(Long.parseLong(parts[0]), parts[1]));
@@ -181,21 +251,19 @@ public final class RedisFencingGuard extends RecordFencingGuard {
                 && TRANSIENT.matcher(String.valueOf(failure.getMessage())).lookingAt()) {
             return Kind.TRANSIENT;
         }
-        if (failure instanceof RedisCommandExecutionException reply) {
-            return String.valueOf(reply.getMessage()).startsWith("FOREIGNKEY") ? Kind.PERMANENT : null;
+        if (failure instanceof RedisCommandExecutionException) {
+            return hasCode(failure, "FOREIGNKEY") ? Kind.PERMANENT : null;
         }
-        return failure instanceof RedisException ? Kind.UNKNOWN : null;
+        // Lettuce passes on the error of a broken socket, and cancels the commands of a closed connection.
+        return failure instanceof RedisException
+                        || failure instanceof IOException
+                        || failure instanceof CancellationException
+                ? Kind.UNKNOWN
+                : null;
     }
 
-    private static boolean isRefusal(Throwable failure) {
+    private static boolean hasCode(Throwable failure, String code) {
         return failure instanceof RedisCommandExecutionException reply
-                && String.valueOf(reply.getMessage()).startsWith(REFUSED);
-    }
-
-    /** Returns a key in the same slot. Redis hashes the text in the first braces, or else the whole key. */
-    private static String fenceKey(String key) {
-        int open = key.indexOf('{');
-        int close = key.indexOf('}', open);
-        return open >= 0 && close > open + 1 ? "fence:" + key : "fence:{" + key + "}";
+                && String.valueOf(reply.getMessage()).startsWith(code);
     }
 }

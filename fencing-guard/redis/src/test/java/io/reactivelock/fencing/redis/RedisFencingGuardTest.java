@@ -88,6 +88,17 @@ class RedisFencingGuardTest implements RecordGuardContract {
     }
 
     @Test
+    void acceptsAClosingBraceOnOneServer() {
+        String key = newResource() + "}b";
+        FencingToken token = token(3);
+
+        guard.advance(key, token).then(guard.set(key, token, "7")).block(PATIENCE);
+
+        assertThat(connection.sync().get("fence:{" + key + "}")).startsWith("3 ");
+        assertThat(read(key).block(PATIENCE)).isEqualTo("7");
+    }
+
+    @Test
     @DisplayName("A server that rejects writes is a transient failure, in the wording of each version")
     void rejectedWrites() {
         for (String setting : List.of("replicaof 127.0.0.1 1", "min-replicas-to-write 1")) {

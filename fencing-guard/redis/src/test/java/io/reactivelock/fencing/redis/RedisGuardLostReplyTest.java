@@ -1,0 +1,88 @@
+package io.reactivelock.fencing.redis;
+
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.ScriptOutputType;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.RecordFencingGuard;
+import io.reactivelock.fencing.RecordGuardLostReplyContract;
+import io.reactivelock.fencing.RecordGuardRestartContract;
+import io.reactivelock.testservers.RedisServer;
+import io.reactivelock.testservers.Refusal;
+import io.reactivelock.testservers.TcpProxy;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import reactor.core.publisher.Mono;
+
+class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGuardRestartContract {
+    private RedisServer server;
+    private TcpProxy proxy;
+    private RedisClient client;
+    private StatefulRedisConnection<String, String> admin;
+    private RedisFencingGuard guard;
+
+    @BeforeEach
+    void open() {
+        server = RedisServer.start();
+        proxy = TcpProxy.to(server.host(), server.port());
+        client = RedisClient.create(server.uri());
+        admin = client.connect();
+        guard = RedisFencingGuard.create(
+                client.connect(RedisURI.create(proxy.host(), proxy.port())).reactive());
+    }
+
+    @AfterEach
+    void close() {
+        client.shutdown(Duration.ofMillis(1), Duration.ofSeconds(5));
+        proxy.close();
+        server.close();
+    }
+
+    @Override
+    public TcpProxy proxy() {
+        return proxy;
+    }
+
+    @Override
+    public RecordFencingGuard guard() {
+        return guard;
+    }
+
+    @Override
+    public RecordFencingGuard direct() {
+        return RedisFencingGuard.create(admin.reactive());
+    }
+
+    @Override
+    public Mono<Void> increment(String resource, FencingToken token) {
+        return guard.eval(resource, token, "return redis.call('INCR', KEYS[1])", ScriptOutputType.INTEGER)
+                .then();
+    }
+
+    @Override
+    public Mono<Long> count(String resource) {
+        return admin.reactive().get(resource).map(Long::valueOf);
+    }
+
+    @Override
+    public List<Refusal> refusals() {
+        return List.of(
+                new Refusal(
+                        "READONLY",
+                        () -> admin.sync().replicaof(server.host(), server.port()),
+                        admin.sync()::replicaofNoOne),
+                new Refusal(
+                        "OOM",
+                        () -> admin.sync().configSet("maxmemory", "1"),
+                        () -> admin.sync().configSet("maxmemory", "0")));
+    }
+
+    @Override
+    public void restartServer() {
+        server.kill();
+        server.restart();
+    }
+}
