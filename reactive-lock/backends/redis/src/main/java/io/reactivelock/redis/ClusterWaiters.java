@@ -29,8 +29,11 @@ import reactor.core.scheduler.Scheduler;
  * event                                         | noticed by
  * ----------------------------------------------+-----------------------------------------------------------
  * the lease ends                                | the timer; the holder's {@link RenewalNotices} move that end
+ * the holder shortens the lease                 | its renewal; the timer, until the holder's first notice
  * the node fails, or its messages do not arrive | {@link NodeHeartbeats}
  * </pre>
+ *
+ * <p>Holders of earlier releases report nothing, so a waiter is woken every few intervals until a notice has arrived.
  *
  * <p>Waiters further back keep their interval. Their checks pass the lock on if the first waiter has died, so Redis
  * needs no sign of life from a quiet waiter: a queue has only one, which costs the others one claim time.
@@ -39,6 +42,7 @@ final class ClusterWaiters {
     /** The number of checks per interval that all quiet waiters share. A client with fewer waiters has no quiet one. */
     private static final int CHECKS_PER_INTERVAL = 32;
 
+    private static final int INTERVALS_WITHOUT_NOTICE = 4;
     private static final int MAX_STRETCH = 400;
     private static final Duration LONGEST_TICK = Duration.ofSeconds(1);
 
@@ -63,15 +67,26 @@ final class ClusterWaiters {
         /** The waiter would have asked again by this time. An entry stays behind if a hand-off overtakes the reply. */
         final long forgetAt;
 
+        /** The waiter asks again at this time, unless the lease's holder reports its renewals. */
+        final long distrustAt;
+
         volatile long leaseEnd;
         volatile boolean quiet;
 
-        Waiter(String key, long now, Duration serverTime, Duration checkAfter) {
+        /** Outlasts the waiter's checks, because the first waiter of a queue awaits the same holder throughout. */
+        volatile boolean hasNotice;
+
+        Waiter(String key, long now, Duration serverTime, Duration checkAfter, Duration checkInterval) {
             this.key = key;
             this.slot = SlotHash.getSlot(key);
             this.repliedAt = now;
             this.serverTime = serverTime;
             this.forgetAt = now + 2 * NANOSECONDS.convert(checkAfter);
+            this.distrustAt = now + INTERVALS_WITHOUT_NOTICE * NANOSECONDS.convert(checkInterval);
+        }
+
+        boolean isOverdue(long now) {
+            return now - forgetAt > 0 || (!hasNotice && now - distrustAt > 0);
         }
     }
 
@@ -116,10 +131,14 @@ final class ClusterWaiters {
         boolean quiet = stretch > 1
                 && reply.checkAfter().compareTo(checkInterval.multipliedBy(stretch)) >= 0
                 && remaining.compareTo(checkInterval.multipliedBy(2)) > 0;
-        Waiter waiter = new Waiter(locks.batcher.keys.of(command.name()), now, serverTime, reply.checkAfter());
+        Waiter waiter =
+                new Waiter(locks.batcher.keys.of(command.name()), now, serverTime, reply.checkAfter(), checkInterval);
         waiter.leaseEnd = now + remaining.toNanos();
         waiter.quiet = quiet;
-        waiters.put(command.holder(), waiter);
+        Waiter previous = waiters.put(command.holder(), waiter);
+        if (previous != null && previous.hasNotice) {
+            waiter.hasNotice = true;
+        }
         interval = checkInterval;
         setAlarm();
         if (!quiet) {
@@ -158,7 +177,11 @@ final class ClusterWaiters {
      */
     private void onRenewed(Notice notice) {
         Waiter waiter = waiters.get(notice.waiter());
-        if (waiter != null && notice.serverTime().compareTo(waiter.serverTime) > 0) {
+        if (waiter == null) {
+            return;
+        }
+        waiter.hasNotice = true;
+        if (notice.serverTime().compareTo(waiter.serverTime) > 0) {
             long sinceReply = notice.serverTime().minus(waiter.serverTime).toNanos();
             long renewedAt = waiter.repliedAt + Math.min(sinceReply, timer.now(NANOSECONDS) - waiter.repliedAt);
             waiter.leaseEnd = renewedAt + notice.leaseTime().toNanos();
@@ -179,7 +202,7 @@ final class ClusterWaiters {
         if (!waiters.isEmpty()) {
             setAlarm();
             sendHeartbeats();
-            wake(waiter -> soon - waiter.leaseEnd > 0 || now - waiter.forgetAt > 0);
+            wake(waiter -> soon - waiter.leaseEnd > 0 || waiter.isOverdue(now));
         }
     }
 

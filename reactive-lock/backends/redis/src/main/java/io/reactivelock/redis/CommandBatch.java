@@ -116,6 +116,11 @@ final class CommandBatch extends RedisCall {
         commands.forEach(pending -> pending.fail(error));
     }
 
+    @Override
+    void markUnanswered() {
+        commands.forEach(Pending::markUnanswered);
+    }
+
     /** A Cluster client routes the call by this key. */
     @Override
     public ByteBuffer getFirstEncodedKey() {

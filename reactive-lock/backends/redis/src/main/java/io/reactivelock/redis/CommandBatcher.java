@@ -3,6 +3,7 @@ package io.reactivelock.redis;
 import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.protocol.AsyncCommand;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.redis.LockCommand.Pending;
 import io.reactivelock.redis.ScriptKeys.Scope;
 import java.util.ArrayDeque;
@@ -25,7 +26,7 @@ import reactor.util.concurrent.Queues;
  * Steps that can call a subscriber are collected as callbacks, and run after the loop. Commands that a subscriber
  * submits during a delivery, such as a release in {@code onNext}, are sent together when the delivery ends.
  *
- * <p>A command that finds the connection idle may leave as a {@link Shortcut}. If the server declines it, the command
+ * <p>An attempt that finds the connection idle may leave as a {@link Shortcut}. If the server declines it, the command
  * is repeated in a batch. A later command on the same lock starts that repeat at once, and so cannot overtake it.
  * Batches save keys in a similar way, as {@link LeanBatches}.
  */
@@ -85,7 +86,7 @@ final class CommandBatcher {
     }
 
     /** Classifies a command's failure, and reports it to the connection, which leaves a server that rejects writes. */
-    Throwable failure(String lockName, Throwable error) {
+    LockBackendException failure(String lockName, Throwable error) {
         connection.failed(error);
         return RedisErrors.map(lockName, connection.server(), error);
     }
@@ -140,17 +141,20 @@ final class CommandBatcher {
         lean.retire(waiting);
         Throwable failure = connectFailure.getAndSet(null);
         if (failure != null) {
-            failWaiting(failure, callbacks);
+            failAll(failure, callbacks);
         }
-        if ((waiting.isEmpty() && rejected.isEmpty()) || wouldOvertake()) {
+        if (waiting.isEmpty() && rejected.isEmpty()) {
             return;
         }
         StatefulConnection<String, String> opened = connection.opened();
-        if (opened == null) {
+        if (opened == null || connection.isDown()) {
             if (!connecting) {
                 connecting = true;
                 callbacks.add(this::connect);
             }
+            return;
+        }
+        if (wouldOvertake()) {
             return;
         }
         Throwable refusal = master.refusal(opened);
@@ -179,7 +183,7 @@ final class CommandBatcher {
         }
     }
 
-    /** Repeats the shortcut's command, unless it has ended. Attempts and releases are safe to repeat. (A2, C3) */
+    /** Repeats the shortcut's command, unless it has ended. Attempts are safe to repeat. (A2) */
     private void retire(Shortcut last) {
         shortcut = null;
         if (!last.pending.isEnded()) {
@@ -188,15 +192,11 @@ final class CommandBatcher {
         }
     }
 
-    private void failWaiting(Throwable reason, List<Runnable> callbacks) {
+    /** Lettuce would buffer the calls until it reconnects, so a long outage would fill the memory. (G7) */
+    private void failAll(Throwable reason, List<Runnable> callbacks) {
         List<Pending<?>> failed = List.copyOf(waiting);
         waiting.clear();
         callbacks.add(() -> failed.forEach(pending -> pending.fail(reason)));
-    }
-
-    /** Lettuce would buffer the calls until it reconnects, so a long outage would fill the memory. (G7) */
-    private void failAll(Throwable reason, List<Runnable> callbacks) {
-        failWaiting(reason, callbacks);
         for (Rejected next = rejected.poll(); next != null; next = rejected.poll()) {
             CommandBatch batch = next.batch();
             callbacks.add(() -> batch.fail(reason));
@@ -225,7 +225,7 @@ final class CommandBatcher {
     /** Needs an idle connection, because the shortcut would overtake an earlier batch that the server rejects. */
     private void sendShortcut(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
         if (waiting.size() == 1 && shortcut == null && lean.isEmpty() && inFlight.get() == 0 && rejected.isEmpty()) {
-            shortcut = shortcuts.find(waiting.element(), opened);
+            shortcut = shortcuts.find(waiting.element());
             if (shortcut != null && waiting.remove().assignTo(shortcut)) {
                 send(shortcut, opened, callbacks);
             }
@@ -278,7 +278,14 @@ final class CommandBatcher {
     }
 
     private void connect() {
-        connection.get().subscribe(opened -> {}, this::connectFailed, this::connectEnded);
+        connection.get().subscribe(this::failIfDown, this::connectFailed, this::connectEnded);
+    }
+
+    private void failIfDown(StatefulConnection<String, String> opened) {
+        if (connection.isDown()) {
+            connection.expectReply();
+            connectFailure.set(RedisErrors.notConnected(opened));
+        }
     }
 
     private void connectFailed(Throwable error) {

@@ -1,10 +1,13 @@
 package io.reactivelock.redis;
 
+import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisConnectionException;
+import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.protocol.CommandType;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -27,9 +30,18 @@ import reactor.util.Loggers;
  * <p>After {@link #replaceTogether}, a connection gets a successor when its {@link ReplyWatchdog} asks for one.
  * The old connection serves until the successor has reached a master. These attempts may overlap, because an attempt
  * hangs for as long as the host name leads to a frozen server. (G10)
+ *
+ * <p>Lettuce reconnects with a growing back-off, so such a connection can be down long after its server is back. A
+ * caller that finds it down therefore waits for one attempt to open a successor. (A13)
  */
 final class LazyConnection<C extends StatefulConnection<String, String>> {
     private static final Logger LOG = Loggers.getLogger(LazyConnection.class);
+
+    /** Limits the wait of a caller that finds the connection down. The attempt itself goes on. */
+    private static final Duration LONGEST_RECONNECT = Duration.ofSeconds(3);
+
+    /** Precedes each of these attempts but the first, so that the commands of an outage share few attempts. */
+    private static final Duration RECONNECT_PAUSE = Duration.ofMillis(100);
 
     private final Supplier<? extends CompletionStage<? extends C>> open;
     private final Consumer<? super C> prepare;
@@ -163,8 +175,20 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
         return server;
     }
 
+    /** Emits the connection. It is still down if no successor has reached a master in time. */
     Mono<C> get() {
-        return Mono.fromFuture(this::future, true);
+        return Mono.fromFuture(() -> isDown() ? reconnect().thenCompose(ended -> future()) : future(), true);
+    }
+
+    /** Returns whether a replaceable connection waits for Lettuce to reconnect it. */
+    boolean isDown() {
+        Watched now = watched;
+        return now != null && now.isDown();
+    }
+
+    private CompletableFuture<Boolean> reconnect() {
+        Watched now = watched;
+        return now != null && now.isDown() ? now.reconnect() : CompletableFuture.completedFuture(true);
     }
 
     /** Returns the connection if it is open already, else null. */
@@ -207,7 +231,9 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
 
     private void adopt(CompletableFuture<C> attempt, C connection) {
         if (!group.isEmpty()) {
-            watched = new Watched(attempt, connection);
+            Watched now = new Watched(attempt, connection);
+            connection.addListener(now);
+            watched = now;
         }
         try {
             prepare.accept(connection);
@@ -244,11 +270,14 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
     }
 
     /** An open connection, until it is replaced. */
-    private final class Watched {
+    private final class Watched implements RedisConnectionStateListener {
         final CompletableFuture<C> attempt;
         final C connection;
         final ReplyWatchdog watchdog;
         final Sinks.Empty<Void> replaced = Sinks.empty();
+
+        /** Guarded by this. Ends the callers' wait for a successor; null before the first wait of an outage. */
+        private @Nullable CompletableFuture<Boolean> reconnected;
 
         Watched(CompletableFuture<C> attempt, C connection) {
             this.attempt = attempt;
@@ -256,30 +285,75 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
             Mono<Boolean> ping = RedisScript.send(connection, CommandType.PING, RedisScript::args)
                     .thenReturn(true)
                     .onErrorResume(e -> Mono.just(e instanceof RedisCommandExecutionException));
-            this.watchdog = new ReplyWatchdog(Schedulers.parallel(), ping, () -> blockingTime, this::openSuccessor);
+            this.watchdog = new ReplyWatchdog(
+                    Schedulers.parallel(),
+                    ping,
+                    () -> blockingTime,
+                    () -> openSuccessor().subscribe());
         }
 
-        private void openSuccessor() {
+        boolean isDown() {
+            return !connection.isOpen() && !RedisErrors.isClosed(connection);
+        }
+
+        CompletableFuture<Boolean> reconnect() {
+            CompletableFuture<Boolean> ended = new CompletableFuture<>();
+            Mono<Long> pause;
+            synchronized (this) {
+                if (reconnected != null && !reconnected.isDone()) {
+                    return reconnected;
+                }
+                pause = reconnected == null ? Mono.empty() : Mono.delay(RECONNECT_PAUSE);
+                reconnected = ended;
+            }
+            pause.then(Mono.fromFuture(() -> openSuccessor().toFuture(), true))
+                    .take(LONGEST_RECONNECT)
+                    .takeUntilOther(Mono.fromFuture(ended, true))
+                    .subscribe(null, ended::completeExceptionally, () -> ended.complete(true));
+            return ended;
+        }
+
+        /** Lettuce has reconnected by itself, so the callers need no successor. */
+        @Override
+        public void onRedisConnected(RedisChannelHandler<?, ?> connected, SocketAddress address) {
+            CompletableFuture<Boolean> ended;
+            synchronized (this) {
+                ended = reconnected;
+                reconnected = null;
+            }
+            if (ended != null) {
+                ended.complete(true);
+            }
+        }
+
+        private Mono<Void> openSuccessor() {
             if (RedisErrors.isClosed(connection)) { // also when the user has shut the client down
                 watchdog.stop();
-                return;
+                return Mono.empty();
             }
-            Mono.<C>fromCompletionStage(open)
+            return Mono.<C>fromCompletionStage(open)
                     .flatMap(next -> MasterCheck.reachesMaster(next)
                             .map(isMaster -> isMaster && switchTo(next) ? connection : next))
                     .flatMap(unused -> Mono.fromFuture(unused.closeAsync()))
-                    .subscribe(null, e -> LOG.debug("The connection to Redis could not be replaced yet", e));
+                    .doOnError(e -> LOG.debug("The connection to Redis could not be replaced yet", e))
+                    .onErrorComplete();
         }
 
         private boolean switchTo(C next) {
+            boolean wasDown = isDown();
             CompletableFuture<C> successor = new CompletableFuture<>();
-            if (!watchdog.needsSuccessor() || !current.compareAndSet(attempt, successor)) {
+            if (!(wasDown || watchdog.needsSuccessor()) || !current.compareAndSet(attempt, successor)) {
                 return false;
             }
             watchdog.stop();
             adopt(successor, next);
             replaced.tryEmitEmpty().orThrow();
-            if (!watchdog.isFollowing()) {
+            if (wasDown) {
+                // An open connection of the group stays, because its calls would end with an unknown outcome.
+                group.stream()
+                        .filter(LazyConnection::isDown)
+                        .forEach(member -> member.get().subscribe(null, e -> LOG.debug("A reconnect has failed", e)));
+            } else if (!watchdog.isFollowing()) {
                 LOG.info("Connected to Redis again: the old connection was silent, or led to a replica");
                 group.stream().filter(member -> member != LazyConnection.this).forEach(LazyConnection::follow);
             }

@@ -89,7 +89,6 @@ final class LeanBatches {
                 lockNames.remove(batch.command(i).lockName);
                 if (i >= batch.served()) {
                     pause = PAUSE;
-                    batch.pending(i).markRepeated();
                     waiting.addFirst(batch.pending(i));
                 }
             }

@@ -2,6 +2,7 @@ package io.reactivelock.redis;
 
 import io.lettuce.core.RedisCommandExecutionException;
 import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.AttemptResult;
 import java.time.Duration;
 import java.util.Objects;
@@ -136,7 +137,7 @@ final class LockCommand<T> extends Mono<T> {
         final LockCommand<T> command;
         private final CoreSubscriber<? super T> subscriber;
         private volatile Object state = NEW;
-        private volatile boolean repeated;
+        private volatile boolean unanswered;
 
         /** A shortcut that may still wait in Lettuce's queue, although the command has moved on to a batch. */
         private volatile @Nullable Shortcut overtaken;
@@ -188,15 +189,17 @@ final class LockCommand<T> extends Mono<T> {
             return state == ENDED;
         }
 
-        /** Notes that an earlier call may have run the command, so that a call that fails to leave proves nothing. */
-        void markRepeated() {
-            repeated = true;
+        /** Notes that a call may have run the command without a reply, so that a later refusal proves nothing. */
+        void markUnanswered() {
+            unanswered = true;
         }
 
         /** Notes that the command is repeated, with or without a reply to its shortcut. */
         void markRepeated(Shortcut shortcut) {
             overtaken = shortcut;
-            markRepeated();
+            if (!shortcut.isDeclined()) {
+                markUnanswered();
+            }
         }
 
         /** Delivers this command's line of the reply. */
@@ -231,8 +234,8 @@ final class LockCommand<T> extends Mono<T> {
             if (end()) {
                 withdrawShortcut();
                 try {
-                    Throwable reason = repeated ? RedisErrors.ofRepeat(error) : error;
-                    subscriber.onError(command.batcher.failure(command.lockName, reason));
+                    LockBackendException failure = command.batcher.failure(command.lockName, error);
+                    subscriber.onError(unanswered ? RedisErrors.afterLostReply(failure) : failure);
                 } catch (Throwable e) {
                     subscriberFailed(e);
                 }

@@ -41,10 +41,14 @@ abstract class RedisCall extends CommandArgs<String, String> {
 
     abstract void fail(Throwable error);
 
+    /** Tells each command that it may have run without a reply. */
+    abstract void markUnanswered();
+
     /** Hands the call to Lettuce, which throws if its client was shut down. Returns the pending reply. */
     final AsyncCommand<String, String, String> send(StatefulConnection<String, String> target) {
         connection = target;
-        AsyncCommand<String, String, String> sent = RedisScript.dispatch(target, type(), this, replyCodec());
+        AsyncCommand<String, String, String> sent =
+                RedisScript.dispatch(target, type(), this, replyCodec(), this::markUnanswered);
         call = sent;
         loseInterest();
         return sent;

@@ -41,6 +41,9 @@ final class RedisErrors {
 
     private static final Pattern UNKNOWN_COMMAND = Pattern.compile("nknown command [`'](\\w+)");
 
+    private static final Set<String> WITHOUT_GRANT =
+            Set.of("FOREIGNKEY", "WRONGTYPE", "LIMIT", "TOKENOVERFLOW", "CROSSSLOT");
+
     private RedisErrors() {}
 
     /** Returns the error for a connection that is reconnecting, or closed for good. */
@@ -57,9 +60,13 @@ final class RedisErrors {
         return new RedisException("the connection was replaced");
     }
 
-    /** Makes the failure of a repeated command an unknown outcome, unless the server has answered. (A4) */
-    static Throwable ofRepeat(Throwable error) {
-        return reply(error) != null ? error : new RedisException("the command could not be repeated", error);
+    /**
+     * Returns the failure of a command that may have run without a reply. It is unknown, unless Redis has rejected the
+     * stored data or the keys: an earlier run has then left no grant. (A12)
+     */
+    static LockBackendException afterLostReply(LockBackendException failure) {
+        RedisCommandExecutionException reply = reply(failure);
+        return reply != null && WITHOUT_GRANT.contains(code(reply.getMessage())) ? failure : failure.asUnknown();
     }
 
     static boolean isCrossSlot(Throwable error) {

@@ -7,12 +7,14 @@ import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.protocol.CommandType;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.LockNote;
 import io.reactivelock.spi.LockNotes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,8 +39,14 @@ final class RedisNotes implements LockNotes {
                 Long.toString(token).getBytes(US_ASCII),
                 text.getBytes(UTF_8),
                 Long.toString(ScriptFormat.millis(kept)).getBytes(US_ASCII));
-        return call(name, connection -> WRITE.run(connection, List.of(key(name)), values))
-                .map("1"::equals);
+        return Mono.defer(() -> {
+            AtomicBoolean lostReply = new AtomicBoolean();
+            return call(
+                            name,
+                            connection -> WRITE.run(connection, List.of(key(name)), values, () -> lostReply.set(true)))
+                    .map("1"::equals)
+                    .onErrorMap(LockBackendException.class, e -> lostReply.get() ? RedisErrors.afterLostReply(e) : e);
+        });
     }
 
     @Override

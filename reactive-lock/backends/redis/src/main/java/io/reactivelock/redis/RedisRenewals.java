@@ -6,12 +6,14 @@ import io.lettuce.core.RedisException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.cluster.SlotHash;
 import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
@@ -77,7 +79,9 @@ final class RedisRenewals {
             values.add(bytes(renewal.holder()));
             values.add(Long.toString(ScriptFormat.millis(renewal.leaseTime())).getBytes(US_ASCII));
         }
-        return source.watch(connection, script.run(connection, declared, values).flatMap(master::confirm))
+        AtomicBoolean lostReply = new AtomicBoolean();
+        Mono<String> sent = script.run(connection, declared, values, () -> lostReply.set(true));
+        return source.watch(connection, sent.flatMap(master::confirm))
                 .doOnNext(reply -> notices.collect(declared.get(0), reply))
                 .flatMapMany(reply -> Flux.range(0, call.size()).map(i -> result(call.get(i), reply.charAt(i) == '1')))
                 // While a slot moves, a node rejects keys that are on two nodes, but it redirects a single key.
@@ -85,7 +89,8 @@ final class RedisRenewals {
                         e -> (call.size() > 1 || keys.renewalsReadQueues(scope)) && RedisErrors.isSlotMoving(e),
                         e -> send(connection, call.stream().map(List::of).toList(), ScriptKeys.Scope.MOVING_SLOT))
                 .onErrorResume(e -> keys.narrow(scope, e) == ScriptKeys.Scope.SLOT, e -> renew(connection, call))
-                .onErrorMap(e -> RedisErrors.map(call.get(0).name(), source.server(), e));
+                .onErrorMap(e -> RedisErrors.map(call.get(0).name(), source.server(), e))
+                .onErrorMap(LockBackendException.class, e -> lostReply.get() ? RedisErrors.afterLostReply(e) : e);
     }
 
     static RenewalResult result(Renewal renewal, boolean held) {

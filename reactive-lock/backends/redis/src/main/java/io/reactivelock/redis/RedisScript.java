@@ -6,9 +6,7 @@ import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.codec.Base16;
 import io.lettuce.core.codec.StringCodec;
-import io.lettuce.core.output.ValueOutput;
 import io.lettuce.core.protocol.AsyncCommand;
-import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.protocol.ProtocolKeyword;
@@ -62,12 +60,25 @@ final class RedisScript {
         }
     }
 
-    /** Sends the digest, and then the text if the server does not know it. Such a server has not run the first call. */
+    /** Runs a script whose effect does not matter after a failure. */
     Mono<String> run(StatefulConnection<String, String> connection, List<String> keys, List<byte[]> values) {
-        return send(connection, CommandType.EVALSHA, () -> args(digest, keys, values))
+        return run(connection, keys, values, () -> {});
+    }
+
+    /**
+     * Sends the digest, and then the text if the server does not know it.
+     *
+     * @param onLostReply as for a {@link TrackedCommand}
+     */
+    Mono<String> run(
+            StatefulConnection<String, String> connection,
+            List<String> keys,
+            List<byte[]> values,
+            Runnable onLostReply) {
+        return send(connection, CommandType.EVALSHA, () -> args(digest, keys, values), onLostReply)
                 .onErrorResume(
                         RedisNoScriptException.class,
-                        e -> send(connection, CommandType.EVAL, () -> args(text, keys, values)));
+                        e -> send(connection, CommandType.EVAL, () -> args(text, keys, values), onLostReply));
     }
 
     private static CommandArgs<String, String> args(byte[] script, List<String> keys, List<byte[]> values) {
@@ -85,7 +96,15 @@ final class RedisScript {
             StatefulConnection<String, String> connection,
             ProtocolKeyword type,
             Supplier<CommandArgs<String, String>> args) {
-        return Mono.fromFuture(() -> dispatch(connection, type, args.get(), StringCodec.UTF8));
+        return send(connection, type, args, () -> {});
+    }
+
+    private static Mono<String> send(
+            StatefulConnection<String, String> connection,
+            ProtocolKeyword type,
+            Supplier<CommandArgs<String, String>> args,
+            Runnable onLostReply) {
+        return Mono.fromFuture(() -> dispatch(connection, type, args.get(), StringCodec.UTF8, onLostReply));
     }
 
     /**
@@ -98,9 +117,10 @@ final class RedisScript {
             StatefulConnection<String, String> connection,
             ProtocolKeyword type,
             CommandArgs<String, String> args,
-            StringCodec replyCodec) {
+            StringCodec replyCodec,
+            Runnable onLostReply) {
         AsyncCommand<String, String, String> command =
-                new AsyncCommand<>(new Command<>(type, new ValueOutput<>(replyCodec), args));
+                new AsyncCommand<>(new TrackedCommand(type, args, replyCodec, onLostReply));
         RedisCommand<String, String, String> wrapper = connection.dispatch(command);
         if (wrapper != command) {
             // A Cluster connection writes the wrapper, which would not see a cancellation.

@@ -65,8 +65,11 @@ final class Replicas {
                 .switchIfEmpty(Mono.error(() -> tooFew(lockName)));
     }
 
+    /** The grant may remain if its release fails, so that failure must not say "no effect". (A12) */
     private static Mono<AttemptResult> giveBack(LockBackend locks, AcquireCommand command, Throwable reason) {
-        return locks.release(command.name(), command.holder()).then(Mono.error(reason));
+        return locks.release(command.name(), command.holder())
+                .onErrorMap(LockBackendException.class, LockBackendException::asUnknown)
+                .then(Mono.error(reason));
     }
 
     private LockBackendException tooFew(String lockName) {

@@ -11,21 +11,17 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A cheaper call for one attempt or release of an uncontended lock. It has the same effect as {@code lock.lua}, or the
+ * A cheaper call for one attempt on a free lock. It has the same effect as {@code lock.lua}, or the
  * server declines it with nil or an error reply. The command then needs {@code lock.lua}.
  */
 final class Shortcut extends RedisCall {
-    // The parts of a held lock's value: <token>-<released by><holder><retention>
+    /** The length of the token at the start of the reply. */
     private static final int TOKEN_END = 16;
-    private static final int RELEASED_BY = 17;
-    private static final int HOLDER = 20;
 
     /** A stored value has binary parts. This codec keeps one character per byte. */
     private static final StringCodec BYTES = new StringCodec(ISO_8859_1);
 
     private static final byte[] ONE_KEY = ScriptFormat.bytes("1");
-    private static final byte[] IFEQ = ScriptFormat.bytes("IFEQ");
-    private static final byte[] KEEPTTL = ScriptFormat.bytes("KEEPTTL");
 
     final Pending<?> pending;
     private final CommandType type;
@@ -57,26 +53,6 @@ final class Shortcut extends RedisCall {
                 command.template.expiry);
     }
 
-    /**
-     * Creates a {@code SET} that frees the lock if it still has the value of its grant. A waiter's mark, another holder
-     * or an earlier release has changed that value, and then the server declines. (C1)
-     */
-    static Shortcut release(Pending<?> pending, byte[] held) {
-        byte[] free = Arrays.copyOf(held, HOLDER);
-        System.arraycopy(held, HOLDER, free, RELEASED_BY, HOLDER - RELEASED_BY);
-        return new Shortcut(pending, CommandType.SET, pending.command.key, free, IFEQ, held, KEEPTTL);
-    }
-
-    /** Returns whether a held lock's value names this holder. */
-    static boolean isHeldBy(byte[] held, Holder holder) {
-        ByteBuffer value = ByteBuffer.wrap(held);
-        return value.getLong(HOLDER) == holder.high() && value.getLong(HOLDER + Long.BYTES) == holder.low();
-    }
-
-    boolean isRelease() {
-        return type == CommandType.SET;
-    }
-
     boolean sharesLockWith(Pending<?> other) {
         return Arrays.equals(pending.command.key, other.command.key);
     }
@@ -102,16 +78,17 @@ final class Shortcut extends RedisCall {
     /** Gives the command the line that {@code lock.lua} would have answered. */
     @Override
     void complete(String reply) {
-        if (isRelease()) {
-            pending.complete("1", 0, 1);
-        } else {
-            pending.complete(reply, 0, TOKEN_END);
-        }
+        pending.complete(reply, 0, TOKEN_END);
     }
 
     @Override
     void fail(Throwable error) {
         pending.fail(error);
+    }
+
+    @Override
+    void markUnanswered() {
+        pending.markUnanswered();
     }
 
     /** A Cluster client routes the call by this key. */

@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** How commands are batched, ordered and isolated from each other's failures, on a dedicated server. */
 class CommandBatcherTest {
@@ -274,7 +275,9 @@ class CommandBatcherTest {
     void slowSubscriberDelaysNoOtherThread() throws InterruptedException {
         CountDownLatch entered = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
-        Disposable slow = backend.tryAcquire(command("slow", holder())).subscribe(result -> {
+        // An early reply is delivered on the subscribing thread, which must not be the test's.
+        Mono<AttemptResult> attempt = backend.tryAcquire(command("slow", holder()));
+        Disposable slow = attempt.subscribeOn(Schedulers.boundedElastic()).subscribe(result -> {
             entered.countDown();
             try {
                 goOn.await(2, TimeUnit.MINUTES);

@@ -50,11 +50,11 @@ class RedisCostTest {
     }
 
     @Test
-    @DisplayName("a free cycle is one script call and a SET, or two script calls without IFEQ, and publishes nothing")
+    @DisplayName("a free cycle is two script calls, and publishes nothing")
     void freeCycle() {
-        Holder probing = holder();
-        fixture.enqueue("a", probing);
-        fixture.release("a", probing);
+        Holder first = holder();
+        fixture.enqueue("a", first);
+        fixture.release("a", first);
         Holder holder = holder();
 
         Map<String, Long> cost = fixture.cost(() -> {
@@ -62,17 +62,14 @@ class RedisCostTest {
             fixture.release("a", holder);
         });
 
-        long scripts = fixture.hasConditionalSet() ? 1 : 2;
-        assertThat(cost).isEqualTo(Map.of("evalsha", scripts, "get", scripts, "time", 1L, "psetex", 1L, "set", 1L));
+        assertThat(cost).isEqualTo(Map.of("evalsha", 2L, "get", 2L, "time", 1L, "psetex", 1L, "set", 1L));
     }
 
     @Test
     @DisplayName("F3: a release wakes one of many waiters, at a cost that does not depend on their number")
     void release() {
         Holder owner = holder();
-        RedisLockBackend granting = fixture.otherBackend(); // so that the release tries no shortcut
-        get(granting.tryAcquire(command("a", owner)));
-        granting.close().block(PATIENCE);
+        fixture.tryAcquire("a", owner);
         Map<String, Long> cost = new HashMap<>();
         StepVerifier.create(fixture.backend.signals())
                 .expectNext(new WaitSignal.Recheck())

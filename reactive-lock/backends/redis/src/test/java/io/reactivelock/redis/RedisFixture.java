@@ -7,7 +7,6 @@ import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.ScanIterator;
-import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SetArgs;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.sync.RedisCommands;
@@ -121,14 +120,6 @@ final class RedisFixture implements AutoCloseable {
     Duration serverTime() {
         List<String> time = redis().time();
         return ScriptFormat.ofMicros(Long.parseLong(time.get(0)) * 1_000_000 + Long.parseLong(time.get(1)));
-    }
-
-    /** Returns whether the server has {@code SET IFEQ}: Redis 8.4, or Valkey 8.1. */
-    boolean hasConditionalSet() {
-        return redis().eval(
-                        "return redis.pcall('SET', KEYS[1], '', 'IFEQ', '') == false",
-                        ScriptOutputType.BOOLEAN,
-                        prefix + ":missing");
     }
 
     /** Backdates a client's last heartbeat and the last attempts of its waiters by one minute. */

@@ -8,6 +8,7 @@ import static io.reactivelock.redis.RedisFixture.command;
 import static io.reactivelock.redis.RedisFixture.get;
 import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.token;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -24,6 +25,11 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
@@ -36,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
-/** Lone commands of a backend that has seen free locks. Each result must be the same with and without SET IFEQ. */
+/** Lone attempts of a backend that has seen free locks. */
 class ShortcutTest {
     private static RedisServer server;
     private static RedisFixture fixture;
@@ -106,8 +112,6 @@ class ShortcutTest {
 
         assertThat(get(backend.release("a", binary))).as("a repeated release").isTrue();
         assertThat(fixture.stored("a").holder()).isEqualTo(holder);
-        assertThat(fixture.cost(() -> get(backend.release("a", holder))).containsKey("evalsha"))
-                .isEqualTo(!fixture.hasConditionalSet());
     }
 
     @Test
@@ -192,20 +196,18 @@ class ShortcutTest {
     }
 
     @Test
-    @DisplayName("a later attempt does not overtake a release that the server declines")
+    @DisplayName("a release does not overtake an attempt that the server declines")
     void keepsTheOrder() {
-        Holder waiter = holder();
-        acquire("a", holder);
-        get(fixture.backend.enqueue(command("a", waiter), PATIENCE));
+        fixture.setFree("a", 9_000_000_000_000_000L);
         proxy.holdReplies();
-        CompletableFuture<Boolean> release = backend.release("a", holder).toFuture();
         CompletableFuture<AttemptResult> attempt =
                 backend.tryAcquire(command("a", holder)).toFuture();
+        CompletableFuture<Boolean> release = backend.release("a", holder).toFuture();
         proxy.heal();
 
+        assertThat(token(get(Mono.fromFuture(attempt)))).isEqualTo(9_000_000_000_000_001L);
         assertThat(get(Mono.fromFuture(release))).isTrue();
-        assertThat(get(Mono.fromFuture(attempt))).isInstanceOf(Busy.class);
-        assertThat(fixture.stored("a").holder()).isEqualTo(waiter);
+        assertThat(fixture.isHeld("a")).isFalse();
     }
 
     @Test
@@ -233,19 +235,6 @@ class ShortcutTest {
     }
 
     @Test
-    @DisplayName("A7: a server that refuses the SET still releases, and later releases use the script at once")
-    void refusedSet() {
-        acquire("a", holder);
-        fixture.redis().configSet("maxmemory", "1");
-
-        assertThat(get(backend.release("a", holder))).isTrue();
-
-        fixture.redis().configSet("maxmemory", "0");
-        assertThat(fixture.isHeld("a")).isFalse();
-        assertThat(fixture.cost(() -> cycle("a"))).containsEntry("evalsha", 2L).containsEntry("set", 1L);
-    }
-
-    @Test
     @DisplayName("A7: an emptied script cache gets the shortcut's script again")
     void unknownScript() {
         fixture.redis().scriptFlush();
@@ -256,23 +245,24 @@ class ShortcutTest {
     }
 
     @Test
-    @DisplayName("C1: a server that ignores the condition gets no conditional release")
-    void ignoredCondition() {
-        // MSET answers the probe with OK, as a SET without conditions would
-        try (RedisServer careless = RedisServer.start("rename-command SET \"\"", "rename-command MSET SET");
-                RedisFixture other = new RedisFixture(careless)) {
-            other.tryAcquire("warm", holder());
-            other.backend.connect().block(PATIENCE);
-            other.redis().configResetstat();
-            for (String name : new String[] {"probes", "a"}) {
-                other.tryAcquire(name, holder);
-                other.redis().del(other.lockKey(name));
+    @DisplayName("a cycle sends a replica no IFEQ, which a replica before Redis 8.4 would reject")
+    void replicatesPlainCommands() throws IOException {
+        fixture.redis().configSet("repl-diskless-sync-delay", "0");
+        try (Socket replica = new Socket(server.host(), server.port())) {
+            replica.setSoTimeout((int) PATIENCE.toMillis());
+            replica.getOutputStream().write("SYNC\r\n".getBytes(ISO_8859_1));
+            await(
+                    "the replica is online",
+                    () -> fixture.redis().info("replication").contains("state=online"));
+            cycle("a");
+            fixture.redis().set("end", "of the stream");
 
-                Map<String, Long> cost = other.cost(() -> other.release(name, holder));
+            List<String> stream = new BufferedReader(new InputStreamReader(replica.getInputStream(), ISO_8859_1))
+                    .lines()
+                    .takeWhile(line -> !line.equals("of the stream"))
+                    .toList();
 
-                assertThat(cost.containsKey("mset") || cost.containsKey("set")).isEqualTo(name.equals("probes"));
-                assertThat(other.redis().info("errorstats")).doesNotContain("errorstat_ERR");
-            }
+            assertThat(stream).contains(fixture.lockKey("a"), "KEEPTTL").doesNotContain("IFEQ");
         }
     }
 
