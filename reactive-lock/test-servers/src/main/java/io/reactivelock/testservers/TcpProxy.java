@@ -116,6 +116,10 @@ public final class TcpProxy implements TcpFaults, AutoCloseable {
         connections.remove(connection);
     }
 
+    InetSocketAddress target() {
+        return target;
+    }
+
     /** {@return the host that clients connect to} */
     public String host() {
         return listener.getInetAddress().getHostAddress();
