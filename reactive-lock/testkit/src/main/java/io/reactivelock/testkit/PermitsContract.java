@@ -124,8 +124,7 @@ public interface PermitsContract extends WaitQueueContract {
         }
     }
 
-    @Test
-    @DisplayName("I8: a dead client delays the queue by one claim time, not by one per waiter")
+    /** Runs as a test of {@link PermitHandOffContract}. */
     default void passesOverADeadClient() {
         String name = newName();
         Holder holder = newHolder();
@@ -136,8 +135,7 @@ public interface PermitsContract extends WaitQueueContract {
         assertServesBehindTheDead(name, holder);
     }
 
-    @Test
-    @DisplayName("I8: a silent client with open connections also delays the queue by only one claim time")
+    /** Runs as a test of {@link PermitHandOffContract}. */
     default void passesOverASilentClient() {
         String name = newName();
         Holder holder = newHolder();
@@ -151,8 +149,7 @@ public interface PermitsContract extends WaitQueueContract {
         time().await(silent.close().thenReturn(true));
     }
 
-    @Test
-    @DisplayName("I8: a live client that missed a hand-off is told to enqueue its other waiters again")
+    /** Runs as a test of {@link PermitHandOffContract}. */
     default void tellsAClientThatWasPassedOver() {
         String name = newName();
         Holder holder = newHolder();

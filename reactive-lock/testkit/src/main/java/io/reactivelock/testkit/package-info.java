@@ -20,8 +20,8 @@
  * {@link io.reactivelock.testkit.LockBackendContract}, {@link io.reactivelock.testkit.WaitQueueContract},
  * {@link io.reactivelock.testkit.LossSignalsContract}, {@link io.reactivelock.testkit.LockNotesContract},
  * {@link io.reactivelock.testkit.LockDirectoryContract}, {@link io.reactivelock.testkit.LockListingContract},
- * {@link io.reactivelock.testkit.DirectoryQueueContract}, {@link io.reactivelock.testkit.PermitsContract} and
- * {@link io.reactivelock.testkit.ForeignEntryContract}.
+ * {@link io.reactivelock.testkit.DirectoryQueueContract}, {@link io.reactivelock.testkit.PermitsContract},
+ * {@link io.reactivelock.testkit.PermitHandOffContract} and {@link io.reactivelock.testkit.ForeignEntryContract}.
  *
  * <p>To test a client or an adapter, implement {@link io.reactivelock.testkit.LockClientContract},
  * {@link io.reactivelock.testkit.LockCancellationContract} and {@link io.reactivelock.testkit.LockQueueContract}.

@@ -80,7 +80,7 @@ class InMemoryLockBackendContractTest {
     }
 
     @Nested
-    class OfPermits implements PermitsContract, LockListingContract, DirectoryQueueContract {
+    class OfPermits implements PermitHandOffContract, LockListingContract, DirectoryQueueContract {
         private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
         private final InMemoryLockBackend server = InMemoryLockBackend.create(scheduler);
         private final LockBackend backend = PermitLocks.of(server);

@@ -5,8 +5,8 @@ import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockQueueContract;
+import io.reactivelock.testkit.PermitHandOffContract;
 import io.reactivelock.testkit.PermitLocks;
-import io.reactivelock.testkit.PermitsContract;
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
@@ -38,7 +38,7 @@ class PostgresPermitsTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
-    class OfABackend implements PermitsContract, LockListingContract, DirectoryQueueContract {
+    class OfABackend implements PermitHandOffContract, LockListingContract, DirectoryQueueContract {
         @Override
         public LockBackend backend() {
             return permits;

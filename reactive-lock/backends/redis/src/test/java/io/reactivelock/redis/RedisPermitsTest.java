@@ -3,8 +3,8 @@ package io.reactivelock.redis;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockQueueContract;
+import io.reactivelock.testkit.PermitHandOffContract;
 import io.reactivelock.testkit.PermitLocks;
-import io.reactivelock.testkit.PermitsContract;
 import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -32,7 +32,7 @@ class RedisPermitsTest {
     }
 
     @Nested
-    class OfABackend implements PermitsContract, RedisDirectoryContract {
+    class OfABackend implements PermitHandOffContract, RedisDirectoryContract {
         @Override
         public LockBackend backend() {
             return fixture.backend.permits().orElseThrow();
