@@ -27,7 +27,11 @@ final class EtcdErrors {
                         : failed(what, Kind.UNKNOWN, "the outcome of the request to etcd is unknown", error);
             case DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL ->
                 failed(what, Kind.UNKNOWN, "no reply from etcd", error);
-            case RESOURCE_EXHAUSTED -> failed(what, Kind.TRANSIENT, "etcd is out of space or overloaded", error);
+            // etcd applies the transaction that crosses its quota, and gRPC drops a reply that is too large. (A12)
+            case RESOURCE_EXHAUSTED ->
+                says(error, "too many requests")
+                        ? failed(what, Kind.TRANSIENT, "etcd is overloaded", error)
+                        : failed(what, Kind.UNKNOWN, "etcd is out of space, or a message is too large", error);
             case NOT_FOUND -> failed(what, Kind.TRANSIENT, "the etcd lease expired before it was used", error);
             case UNAUTHENTICATED, PERMISSION_DENIED ->
                 failed(what, Kind.PERMANENT, "etcd denied access; check the user, the password and the role", error);
@@ -41,6 +45,13 @@ final class EtcdErrors {
         return says(error, "etcdserver: no leader")
                 || has(error, ConnectException.class)
                 || has(error, UnknownHostException.class);
+    }
+
+    /** Returns whether the connection ended under a call, without a word from etcd. */
+    static boolean lostConnection(Throwable error) {
+        return Status.fromThrowable(error).getCode() == Status.Code.UNAVAILABLE
+                && !says(error, "etcdserver:")
+                && !wasNotSent(error);
     }
 
     /**

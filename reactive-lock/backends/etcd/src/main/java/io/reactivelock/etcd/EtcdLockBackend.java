@@ -156,6 +156,7 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
         ChannelCredentials credentials = secure ? TlsChannelCredentials.create() : InsecureChannelCredentials.create();
         int port = uri.getPort() == -1 ? DEFAULT_PORT : uri.getPort();
         return Grpc.newChannelBuilderForAddress(uri.getHost(), port, credentials)
+                .maxInboundMessageSize(Integer.MAX_VALUE) // as in etcd's own client: a batch can read many long queues
                 .keepAliveTime(PING_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)
                 .keepAliveTimeout(PING_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)
                 .build();

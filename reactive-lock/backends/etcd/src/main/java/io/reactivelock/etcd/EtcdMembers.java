@@ -4,6 +4,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -72,17 +73,41 @@ final class EtcdMembers {
 
     /** Works like {@link #send}, but leaves the retries to the caller. */
     <Q, R> Mono<R> sendOnce(MethodDescriptor<Q, R> method, Q request) {
-        return Mono.create(sink -> {
+        return leaveBackOff().then(Mono.create(sink -> {
             Connection connection = new Connection();
             ClientCall<Q, R> call = connection.newCall(method, timedOptions());
             ClientCalls.asyncUnaryCall(call, request, new Reply<>(sink, connection.onError(sink::error)));
             sink.onCancel(() -> call.cancel("cancelled", null));
+        }));
+    }
+
+    /**
+     * Moves on to a member with a channel that is not backing off. If all are, makes one connect at once: gRPC would fail the
+     * call with its last error, although the member may be back. (A13)
+     */
+    private Mono<Void> leaveBackOff() {
+        return Mono.create(sink -> {
+            for (int left = members.size() - 1; ; left--) {
+                int member = current.get();
+                if (!(members.get(member) instanceof ManagedChannel channel)
+                        || channel.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
+                    sink.success();
+                    return;
+                }
+                if (left == 0) {
+                    channel.notifyWhenStateChanged(ConnectivityState.TRANSIENT_FAILURE, sink::success);
+                    channel.enterIdle();
+                    return;
+                }
+                channel.resetConnectBackoff();
+                current.compareAndSet(member, (member + 1) % members.size());
+            }
         });
     }
 
     /** Sends requests on one stream and emits their replies. */
     <Q, R> Mono<List<R>> exchange(String what, MethodDescriptor<Q, R> method, List<Q> requests) {
-        return retried(Mono.<List<R>>create(sink -> {
+        return retried(leaveBackOff().then(Mono.<List<R>>create(sink -> {
                     List<R> answers = new ArrayList<>(requests.size());
                     ClientCallStreamObserver<Q> call = open(
                             method,
@@ -91,7 +116,7 @@ final class EtcdMembers {
                     sink.onCancel(() -> call.cancel("cancelled", null));
                     requests.forEach(call::onNext);
                     call.onCompleted();
-                }))
+                })))
                 .onErrorMap(e -> EtcdErrors.of(what, e));
     }
 

@@ -327,7 +327,7 @@ class EtcdBatchTest {
         calls.deliver();
 
         assertThat(results(releases)).containsExactly(true, true);
-        assertFails(attempts.get(0), refused.get(0).name(), Kind.TRANSIENT);
+        assertFails(attempts.get(0), refused.get(0).name(), Kind.UNKNOWN);
         assertThat(fixture.stored(refused.get(0).name())).isEmpty();
     }
 }

@@ -10,6 +10,13 @@ import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.name;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.etcd.jetcd.api.KVGrpc;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.MethodDescriptor;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -24,6 +31,7 @@ import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -107,6 +115,56 @@ class EtcdFaultTest implements NetworkFaultContract {
                 .verify(PATIENCE);
 
         await("the lock is free", () -> fixture.stored(name).isEmpty());
+    }
+
+    @Test
+    @DisplayName("A12: a grant with a reply above the channel's limit is an unknown outcome")
+    void reportsAnOversizedReplyAsUnknown() {
+        assertUnknownAfterItsEffect(
+                command(name(), holder()),
+                1,
+                (call, channel) -> channel.newCall(call, CallOptions.DEFAULT.withMaxInboundMessageSize(1)));
+    }
+
+    @Test
+    @DisplayName("A12: a grant is an unknown outcome if etcd refuses the second request, which raises its token")
+    void reportsARefusedSecondRequestAsUnknown() {
+        AcquireCommand raising = new AcquireCommand(name(), holder(), EtcdFixture.LEASE, Long.MAX_VALUE / 2, 1);
+        assertUnknownAfterItsEffect(
+                raising,
+                2,
+                (call, channel) -> channel.newCall(
+                        call.toBuilder()
+                                .setFullMethodName("etcdserverpb.KV/Refused")
+                                .build(),
+                        CallOptions.DEFAULT));
+    }
+
+    private void assertUnknownAfterItsEffect(AcquireCommand command, int failingTransaction, Fault fault) {
+        AtomicInteger transactions = new AtomicInteger();
+        Channel channel = ClientInterceptors.intercept(fixture.newChannel(), new ClientInterceptor() {
+            @Override
+            @SuppressWarnings("unchecked") // the fault keeps the method's types
+            public <Q, R> ClientCall<Q, R> interceptCall(
+                    MethodDescriptor<Q, R> call, CallOptions options, Channel next) {
+                return call.equals(KVGrpc.getTxnMethod()) && transactions.incrementAndGet() == failingTransaction
+                        ? (ClientCall<Q, R>) fault.apply(call, next)
+                        : next.newCall(call, options);
+            }
+        });
+        EtcdLockBackend faulty = EtcdLockBackend.create(List.of(channel)).replyTimeout(PATIENCE);
+
+        StepVerifier.create(faulty.tryAcquire(command))
+                .expectErrorSatisfies(
+                        e -> assertThat(((LockBackendException) e).kind()).isEqualTo(Kind.UNKNOWN))
+                .verify(PATIENCE);
+
+        assertThat(get(faulty.release(command.name(), command.holder()))).isTrue();
+        faulty.close().block(PATIENCE);
+    }
+
+    private interface Fault {
+        ClientCall<?, ?> apply(MethodDescriptor<?, ?> call, Channel channel);
     }
 
     @ParameterizedTest

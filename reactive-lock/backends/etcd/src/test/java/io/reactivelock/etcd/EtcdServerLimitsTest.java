@@ -53,7 +53,7 @@ class EtcdServerLimitsTest {
             get(fixture.backend.tryAcquire(command("a", holder)));
             await("the server is full", () -> refuses(fixture));
 
-            assertFails(fixture.backend.tryAcquire(command("b", holder())), Kind.TRANSIENT);
+            assertFails(fixture.backend.tryAcquire(command("b", holder())), Kind.UNKNOWN);
             assertThat(get(fixture.backend.renew(List.of(renewal("a", holder))).single()))
                     .isEqualTo(new RenewalResult.Renewed(holder, LEASE));
             assertThat(get(fixture.backend.release("a", holder))).isTrue();
