@@ -62,7 +62,7 @@ final class OpenSession implements ServerSession, Watcher {
 
     @Override
     public boolean isOver() {
-        return over;
+        return over || !handle.getState().isAlive(); // a request can fail before the watcher hears of the end
     }
 
     private void onWaitersExpired() {

@@ -1,6 +1,7 @@
 package io.reactivelock.zookeeper;
 
 import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -19,6 +20,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import org.apache.zookeeper.KeeperException.ConnectionLossException;
+import org.apache.zookeeper.KeeperException.SessionExpiredException;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
@@ -149,7 +152,14 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return call(command.name(), locks -> locks.tryAcquire(command));
+        // The client may learn of a dead connection or session only by this request. The holder identifies the repeat.
+        // A node is gone with its session, but can outlive a connection. (A12, A13)
+        Mono<AttemptResult> once = call(command.name(), locks -> locks.tryAcquire(command));
+        Mono<AttemptResult> attempt =
+                once.onErrorResume(failure -> failure.getCause() instanceof SessionExpiredException, expired -> once);
+        return attempt.onErrorResume(
+                failure -> failure.getCause() instanceof ConnectionLossException,
+                lost -> attempt.onErrorMap(LockBackendException.class, LockBackendException::asUnknown));
     }
 
     @Override

@@ -115,6 +115,16 @@ class ZooKeeperSessionTest {
     }
 
     @Test
+    @DisplayName("A13: a try that is the first to hear of the session's end continues in a new session")
+    void triesInANewSession() {
+        backend.ping().block(PATIENCE);
+
+        expire();
+
+        assertThat(token(get(backend.tryAcquire(command(name, holder()))))).isPositive();
+    }
+
+    @Test
     @DisplayName("F6: a waiter whose session ended is told to ask again")
     void wakesWaitersOfALostSession() {
         Mono<Long> rechecks = backend.signals().take(2).count().cache();
