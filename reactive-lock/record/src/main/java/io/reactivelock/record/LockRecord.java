@@ -68,8 +68,21 @@ public record LockRecord(
                     lockName,
                     Kind.PERMANENT,
                     "the stored value is not a lock record and must be deleted manually: " + e.getMessage(),
-                    e);
+                    new Unusable(e));
         }
+    }
+
+    /** Marks a failure that stems from the stored value, which was therefore read, and is no grant to the caller. */
+    private static final class Unusable extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        Unusable(@Nullable Throwable cause) {
+            super(cause);
+        }
+    }
+
+    static boolean isFaultOfRecord(LockBackendException failure) {
+        return failure.getCause() instanceof Unusable;
     }
 
     boolean isHeldBy(Holder who) {
@@ -81,7 +94,7 @@ public record LockRecord(
         long above = Math.max(lastToken, command.tokenAbove());
         if (above == Long.MAX_VALUE) {
             throw new LockBackendException(
-                    command.name(), Kind.PERMANENT, "the fencing tokens of this lock are used up", null);
+                    command.name(), Kind.PERMANENT, "the fencing tokens of this lock are used up", new Unusable(null));
         }
         long tokens = Math.min(command.tokens(), Long.MAX_VALUE - above);
         return new LockRecord(version + 1, command.holder(), above + 1, above + tokens, millis, releasedBy);

@@ -134,7 +134,7 @@ public final class RecordLockBackend implements LockBackend {
         return store.read(name).defaultIfEmpty(LockRecord.NONE).flatMap(record -> {
             if (record.equals(replaced)) {
                 return Mono.error(new LockBackendException(
-                        name, Kind.TRANSIENT, "the last change of the record is not committed yet", null));
+                        name, Kind.UNKNOWN, "the last change of the record is not committed yet", null));
             }
             Change<T> change = rule.apply(watched.see(name, record));
             return change.record == null
@@ -143,12 +143,16 @@ public final class RecordLockBackend implements LockBackend {
         });
     }
 
-    /** Reads again after a conflict, which comes from another client or from this write with a lost reply. */
+    /**
+     * Reads again after a conflict, which comes from another client or from this write with a lost reply. The outcome
+     * is unknown until a read has told which. (A12)
+     */
     private <T> Mono<T> replace(
             String name, LockRecord expected, LockRecord next, T answer, Function<WatchedRecord, Change<T>> rule) {
         return write(name, expected, next).flatMap(written -> {
             if (!written) {
-                return look(name, expected, rule);
+                return look(name, expected, rule)
+                        .onErrorMap(LockBackendException.class, e -> LockRecord.isFaultOfRecord(e) ? e : e.asUnknown());
             }
             watched.wrote(name, next);
             return Mono.just(answer);

@@ -219,7 +219,50 @@ class RecordLockBackendTest {
         };
         assertThatThrownBy(() -> attempt(new RecordLockBackend(behind, Consistency.LINEARIZABLE), FIRST))
                 .isInstanceOfSatisfying(
-                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(Kind.TRANSIENT));
+                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(Kind.UNKNOWN));
+    }
+
+    @Test
+    @DisplayName("A12: a refused read after a conflict is an unknown outcome, because the write may be its own rival")
+    void reportsARefusedReadAfterAConflictAsUnknown() {
+        RecordLockBackend repeating = repeating(() -> store.refused = name -> true);
+
+        assertThatThrownBy(() -> attempt(repeating, FIRST)).hasFieldOrPropertyWithValue("kind", Kind.UNKNOWN);
+        assertThat(stored().holder()).isEqualTo(FIRST);
+    }
+
+    @Test
+    @DisplayName("A9: a foreign record is a permanent error after a conflict too")
+    void reportsAForeignRecordAfterAConflict() {
+        RecordLockBackend repeating = repeating(() -> store.refused = name -> {
+            LockRecord.decode(name, () -> new LockRecord(Long.parseLong("foreign"), null, 1, 1, 1, null));
+            return false;
+        });
+
+        assertThatThrownBy(() -> attempt(repeating, FIRST)).hasFieldOrPropertyWithValue("kind", Kind.PERMANENT);
+    }
+
+    /** Returns a backend whose driver sends the creation of a record twice. */
+    private RecordLockBackend repeating(Runnable afterwards) {
+        RecordStore driver = new RecordStore() {
+            @Override
+            public Mono<LockRecord> read(String name) {
+                return store.read(name);
+            }
+
+            @Override
+            public Mono<Boolean> create(String name, LockRecord record) {
+                return store.create(name, record)
+                        .then(store.create(name, record))
+                        .doOnNext(created -> afterwards.run());
+            }
+
+            @Override
+            public Mono<Boolean> replace(String name, LockRecord expected, LockRecord record) {
+                return store.replace(name, expected, record);
+            }
+        };
+        return new RecordLockBackend(driver, Consistency.LINEARIZABLE);
     }
 
     @Test

@@ -8,6 +8,8 @@ import java.util.Arrays;
 
 /** Classifies the errors of Azure Storage. Statuses 409 and 412 have many causes, so their error code decides. */
 final class BlobErrors {
+    private static final int UNAUTHORIZED = 401;
+    private static final int FORBIDDEN = 403;
     private static final int NOT_FOUND = 404;
     private static final int TIMEOUT = 408;
     private static final int THROTTLED = 429;
@@ -49,6 +51,10 @@ final class BlobErrors {
     /** Returns whether the blob changed after it was read, possibly by an earlier try of the same request. */
     static boolean isChanged(Throwable failure) {
         return has(failure, BlobErrorCode.CONDITION_NOT_MET, BlobErrorCode.BLOB_ALREADY_EXISTS);
+    }
+
+    static boolean isDenial(Throwable failure) {
+        return status(failure) == UNAUTHORIZED || status(failure) == FORBIDDEN;
     }
 
     static boolean isPermanent(Throwable failure) {

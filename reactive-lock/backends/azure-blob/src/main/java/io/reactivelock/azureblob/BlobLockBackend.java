@@ -10,6 +10,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.spi.WriteAccess;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,7 @@ public final class BlobLockBackend implements LockBackend {
 
     private final BlobContainerAsyncClient container;
     private final LockDirectory directory;
+    private final WriteAccess access = new WriteAccess(BlobErrors::isDenial);
 
     /** The duration of each held blob lease, in seconds. */
     private final Map<Holder, Integer> times = new ConcurrentHashMap<>();
@@ -76,14 +78,20 @@ public final class BlobLockBackend implements LockBackend {
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return Mono.defer(() -> blob(command.name(), command.holder()).tryAcquire(command))
+        return write(
+                        command.name(),
+                        Mono.defer(() -> blob(command.name(), command.holder()).tryAcquire(command)))
                 .doOnNext(result -> {
                     if (result instanceof AttemptResult.Granted) {
                         times.put(command.holder(), seconds(command.leaseTime()));
                     }
-                })
+                });
+    }
+
+    private <T> Mono<T> write(String name, Mono<T> requests) {
+        return access.observe(requests, denial -> BlobErrors.of(name, denial).asUnknown())
                 .contextWrite(REPLY_TIMEOUT)
-                .onErrorMap(e -> BlobErrors.of(command.name(), e));
+                .onErrorMap(e -> BlobErrors.of(name, e));
     }
 
     @Override
@@ -94,25 +102,21 @@ public final class BlobLockBackend implements LockBackend {
     private Mono<RenewalResult> renew(Renewal renewal) {
         Holder holder = renewal.holder();
         int seconds = seconds(renewal.leaseTime());
-        return Mono.defer(() -> blob(renewal.name(), holder).renew(seconds, Objects.equals(times.get(holder), seconds)))
-                .contextWrite(REPLY_TIMEOUT)
-                .onErrorMap(e -> BlobErrors.of(renewal.name(), e))
-                .map(held -> {
-                    if (held) {
-                        times.put(holder, seconds);
-                        return new RenewalResult.Renewed(holder, LEASE_TIMES.roundUp(renewal.leaseTime()));
-                    }
-                    times.remove(holder);
-                    return new RenewalResult.Lost(holder);
-                });
+        Mono<Boolean> renew = Mono.defer(
+                () -> blob(renewal.name(), holder).renew(seconds, Objects.equals(times.get(holder), seconds)));
+        return write(renewal.name(), renew).map(held -> {
+            if (held) {
+                times.put(holder, seconds);
+                return new RenewalResult.Renewed(holder, LEASE_TIMES.roundUp(renewal.leaseTime()));
+            }
+            times.remove(holder);
+            return new RenewalResult.Lost(holder);
+        });
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return Mono.defer(() -> blob(name, holder).release())
-                .doOnNext(freed -> times.remove(holder))
-                .contextWrite(REPLY_TIMEOUT)
-                .onErrorMap(e -> BlobErrors.of(name, e));
+        return write(name, Mono.defer(() -> blob(name, holder).release())).doOnNext(freed -> times.remove(holder));
     }
 
     /**

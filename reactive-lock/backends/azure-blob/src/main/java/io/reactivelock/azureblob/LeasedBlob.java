@@ -67,8 +67,10 @@ final class LeasedBlob {
     /** Releases a lease that got no token, because the client releases nothing after a permanent error. */
     private Mono<AttemptResult> giveBack(Throwable failure) {
         return lease.releaseLease()
-                .doOnError(failure::addSuppressed)
-                .onErrorComplete()
+                .onErrorMap(kept -> {
+                    failure.addSuppressed(kept);
+                    return BlobErrors.of(name, failure).asUnknown();
+                })
                 .then(Mono.error(failure));
     }
 

@@ -90,6 +90,20 @@ class BlobFaultsTest implements MovedEndpointContract {
     }
 
     @Test
+    @DisplayName("A12: a lease that got no token and could not be given back is an unknown outcome")
+    void reportsAKeptLeaseAsUnknown() {
+        HttpPipelinePolicy refusal = refuseToken("BlobImmutableDueToPolicy");
+        HttpHeaderName action = HttpHeaderName.fromString("x-ms-lease-action");
+
+        assertThatThrownBy(() -> attempt((call, next) ->
+                        "release".equals(call.getHttpRequest().getHeaders().getValue(action))
+                                ? Mono.error(new IllegalStateException("not sent"))
+                                : refusal.process(call, next)))
+                .hasFieldOrPropertyWithValue("kind", LockBackendException.Kind.UNKNOWN);
+        assertThat(attempt(NO_FAULT)).isInstanceOf(AttemptResult.Busy.class);
+    }
+
+    @Test
     @DisplayName("G10: the SDK leaves a silent connection after the backend's limit, not after its own minute")
     void limitsTheWaitForAReply() {
         URI emulator = URI.create(container(NO_FAULT).getAccountUrl());

@@ -2,6 +2,7 @@ package io.reactivelock.dynamodb;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import java.util.Objects;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkServiceException;
 
@@ -23,9 +24,13 @@ final class DynamoErrors {
                 name, isRefused(error) ? Kind.PERMANENT : Kind.UNKNOWN, "DynamoDB: " + error.getMessage(), error);
     }
 
-    /** Returns whether a retry is useless, as with a missing table, a missing permission or a wrong key schema. */
+    /**
+     * Returns whether a retry is useless, as with a missing table, a missing permission or a wrong key schema. Only the
+     * refusal of the first attempt proves that the call had no effect. (A12)
+     */
     private static boolean isRefused(Throwable error) {
         return error instanceof SdkServiceException answer
+                && Objects.requireNonNullElse(answer.numAttempts(), 1) <= 1
                 && !isRegionConflict(answer)
                 && answer.statusCode() < SERVER_ERROR
                 && !answer.isThrottlingException()

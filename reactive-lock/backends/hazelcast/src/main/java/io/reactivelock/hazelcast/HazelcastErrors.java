@@ -1,11 +1,9 @@
 package io.reactivelock.hazelcast;
 
 import com.hazelcast.client.HazelcastClientNotActiveException;
-import com.hazelcast.client.HazelcastClientOfflineException;
 import com.hazelcast.core.HazelcastException;
 import com.hazelcast.core.HazelcastInstanceNotActiveException;
 import com.hazelcast.cp.exception.CPGroupDestroyedException;
-import com.hazelcast.cp.exception.CannotReplicateException;
 import com.hazelcast.spi.exception.DistributedObjectDestroyedException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -50,9 +48,8 @@ final class HazelcastErrors {
                 || root instanceof UnsupportedOperationException;
     }
 
+    /** A destroyed group has no locks. Any other error can end an invocation that Hazelcast has sent before. (A12) */
     private static boolean hadNoEffect(Throwable root) {
-        return root instanceof CannotReplicateException
-                || root instanceof CPGroupDestroyedException
-                || root instanceof HazelcastClientOfflineException;
+        return root instanceof CPGroupDestroyedException;
     }
 }

@@ -33,7 +33,12 @@ final class MongoErrors {
     private static boolean isRefused(Throwable error) {
         return error instanceof MongoSecurityException
                 || (error instanceof MongoWriteException write && !INTERRUPTED.contains(write.getCode()))
-                || (error instanceof MongoCommandException command && REFUSED.contains(command.getErrorCode()));
+                || isDenial(error);
+    }
+
+    /** Returns whether the server rejected the whole command, as it can also reject the driver's repeat of it. */
+    static boolean isDenial(Throwable error) {
+        return error instanceof MongoCommandException command && REFUSED.contains(command.getErrorCode());
     }
 
     /** Returns whether the driver found no server or got no connection. */

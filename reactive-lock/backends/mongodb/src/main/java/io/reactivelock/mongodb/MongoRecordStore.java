@@ -5,12 +5,12 @@ import com.mongodb.MongoWriteException;
 import com.mongodb.ReadConcern;
 import com.mongodb.ReadPreference;
 import com.mongodb.WriteConcern;
-import com.mongodb.client.result.UpdateResult;
 import com.mongodb.reactivestreams.client.MongoCollection;
 import io.reactivelock.Holder;
 import io.reactivelock.record.LockRecord;
 import io.reactivelock.record.RecordListing;
 import io.reactivelock.record.RecordStore;
+import io.reactivelock.spi.WriteAccess;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +28,7 @@ final class MongoRecordStore implements RecordStore {
             .withJournal(true);
 
     private final MongoCollection<Document> records;
+    private final WriteAccess access = new WriteAccess(MongoErrors::isDenial);
 
     MongoRecordStore(MongoCollection<Document> records) {
         this.records = ofMajority(records);
@@ -56,9 +57,15 @@ final class MongoRecordStore implements RecordStore {
 
     @Override
     public Mono<Boolean> create(String name, LockRecord record) {
-        return Mono.from(records.insertOne(document(name, record)))
-                .map(inserted -> true)
-                .onErrorReturn(MongoRecordStore::isThere, false)
+        return write(
+                name,
+                Mono.from(records.insertOne(document(name, record)))
+                        .map(inserted -> true)
+                        .onErrorReturn(MongoRecordStore::isThere, false));
+    }
+
+    private Mono<Boolean> write(String name, Mono<Boolean> request) {
+        return access.observe(request, denial -> MongoErrors.of(name, denial).asUnknown())
                 .onErrorMap(e -> MongoErrors.of(name, e));
     }
 
@@ -69,10 +76,10 @@ final class MongoRecordStore implements RecordStore {
 
     @Override
     public Mono<Boolean> replace(String name, LockRecord expected, LockRecord record) {
-        return Mono.from(records.replaceOne(document(name, expected), document(name, record)))
-                .map(UpdateResult::getMatchedCount)
-                .map(matched -> matched > 0)
-                .onErrorMap(e -> MongoErrors.of(name, e));
+        return write(
+                name,
+                Mono.from(records.replaceOne(document(name, expected), document(name, record)))
+                        .map(result -> result.getMatchedCount() > 0));
     }
 
     /** Builds the stored document. It also serves as the filter of a replacement, in which null matches null. */
