@@ -80,7 +80,8 @@ public interface RecordGuardLostReplyContract {
             String resource = newResource();
             advance(guard(), resource, token(7));
             return new Trial<>(raiseToEight.apply(resource), outcome -> {
-                FencingToken fence = untilAnswered(direct().highestToken(resource)).block(PATIENCE);
+                FencingToken fence =
+                        untilAnswered(direct().highestToken(resource)).block(PATIENCE);
                 assertTruthful(outcome, Objects.requireNonNull(fence).value() == 8);
             });
         });

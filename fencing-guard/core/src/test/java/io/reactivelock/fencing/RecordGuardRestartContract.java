@@ -55,7 +55,8 @@ public interface RecordGuardRestartContract {
 
     /** Returns ten records with this fence. The fences are stored again, because a restart may lose data. */
     private List<String> restartUnderWarmConnections(FencingToken token) {
-        List<String> resources = Flux.range(0, 10).map(i -> newResource()).toStream().toList();
+        List<String> resources =
+                Flux.range(0, 10).map(i -> newResource()).toStream().toList();
         forEach(resources, resource -> untilSuccessful(guard().advance(resource, token)));
         restartServer();
         forEach(resources, resource -> untilSuccessful(direct().advance(resource, token)));
@@ -64,7 +65,11 @@ public interface RecordGuardRestartContract {
 
     /** Calls concurrently, so that a pool opens several connections, and later lends all of them. */
     private static <T> List<T> forEach(List<String> resources, Function<String, Mono<T>> call) {
-        return Flux.fromIterable(resources).flatMap(call).collectList().blockOptional(PATIENCE).orElseThrow();
+        return Flux.fromIterable(resources)
+                .flatMap(call)
+                .collectList()
+                .blockOptional(PATIENCE)
+                .orElseThrow();
     }
 
     private static Mono<Void> untilSuccessful(Mono<Void> call) {

@@ -8,12 +8,14 @@ import com.azure.storage.blob.models.BlobHttpHeaders;
 import com.azure.storage.blob.models.BlobProperties;
 import com.azure.storage.blob.models.BlobRequestConditions;
 import com.azure.storage.blob.models.BlobStorageException;
+import com.azure.storage.blob.models.LeaseStatusType;
 import com.azure.storage.blob.options.BlobParallelUploadOptions;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.RecordFencingGuard;
+import io.reactivelock.spi.WriteAccess;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -44,6 +46,8 @@ import reactor.util.retry.Retry;
 public final class BlobFencingGuard extends RecordFencingGuard {
     private static final String FENCE = "fence";
     private static final String HOLDER = "fenceholder";
+    private static final int UNAUTHORIZED = 401;
+    private static final int FORBIDDEN = 403;
     private static final int NOT_FOUND = 404;
     private static final int CONFLICT = 409;
     private static final int PRECONDITION_FAILED = 412;
@@ -53,6 +57,7 @@ public final class BlobFencingGuard extends RecordFencingGuard {
     private static final Context REPLY_TIMEOUT = Context.of("azure-response-timeout", Duration.ofSeconds(5));
 
     private final BlobContainerAsyncClient container;
+    private final WriteAccess access = new WriteAccess(e -> has(e, UNAUTHORIZED) || has(e, FORBIDDEN));
 
     private BlobFencingGuard(BlobContainerAsyncClient container, FencingGuardOptions options) {
         super(options);
@@ -100,7 +105,7 @@ public final class BlobFencingGuard extends RecordFencingGuard {
                     .switchIfEmpty(refused())
                     .flatMap(found -> replace(blob, found, content))
                     .doOnError(BlobFencingGuard::isChanged, e -> conflicted.set(true));
-            return (content.isReplayable() ? untilUnchanged(attempt) : attempt)
+            return observed(name, content.isReplayable() ? untilUnchanged(attempt) : attempt)
                     .onErrorMap(
                             e -> conflicted.get(),
                             e -> new FencingGuardException(
@@ -124,38 +129,39 @@ public final class BlobFencingGuard extends RecordFencingGuard {
     @Override
     protected Mono<Void> raise(String name, FencingToken token) {
         BlobAsyncClient blob = container.getBlobAsyncClient(name);
-        return untilUnchanged(blob.getProperties()
-                .flatMap(found -> {
-                    StoredFence fence = fence(found);
-                    boolean passes = fence == null || fence.token() < token.value() || isOf(found, token);
-                    return passes
-                            ? blob.setMetadataWithResponse(with(found.getMetadata(), fence(token)), ifStill(found))
-                                    .then()
-                            : refused();
-                })
-                .onErrorResume(
-                        e -> has(e, NOT_FOUND),
-                        e -> blob.uploadWithResponse(new BlobParallelUploadOptions(BinaryData.fromBytes(new byte[0]))
-                                        .setMetadata(with(Map.of(), fence(token)))
-                                        .setRequestConditions(new BlobRequestConditions().setIfNoneMatch("*")))
-                                .then())
-                .contextWrite(REPLY_TIMEOUT));
+        return observed(
+                name,
+                untilUnchanged(blob.getProperties()
+                        .flatMap(found -> {
+                            StoredFence fence = fence(found);
+                            boolean passes = fence == null || fence.token() < token.value() || isOf(found, token);
+                            return passes ? store(blob, found, fence(token)) : refused();
+                        })
+                        .onErrorResume(
+                                e -> has(e, NOT_FOUND),
+                                e -> blob.uploadWithResponse(new BlobParallelUploadOptions(
+                                                        BinaryData.fromBytes(new byte[0]))
+                                                .setMetadata(with(Map.of(), fence(token)))
+                                                .setRequestConditions(new BlobRequestConditions().setIfNoneMatch("*")))
+                                        .then())
+                        .contextWrite(REPLY_TIMEOUT)));
     }
 
     /** New metadata change the blob's ETag, so an upload in flight fails too. */
     @Override
     protected Mono<Void> replaceFence(String name, StoredFence fence) {
         BlobAsyncClient blob = container.getBlobAsyncClient(name);
-        return untilUnchanged(blob.getProperties()
-                .flatMap(found -> {
-                    StoredFence stored = fence(found);
-                    return stored != null && stored.token() <= fence.token()
-                            ? blob.setMetadataWithResponse(with(found.getMetadata(), fence), ifStill(found))
-                                    .then()
-                            : refused();
-                })
-                .onErrorResume(e -> has(e, NOT_FOUND), e -> refused())
-                .contextWrite(REPLY_TIMEOUT));
+        return observed(
+                name,
+                untilUnchanged(blob.getProperties()
+                        .flatMap(found -> {
+                            StoredFence stored = fence(found);
+                            return stored != null && stored.token() <= fence.token()
+                                    ? store(blob, found, fence)
+                                    : refused();
+                        })
+                        .onErrorResume(e -> has(e, NOT_FOUND), e -> refused())
+                        .contextWrite(REPLY_TIMEOUT)));
     }
 
     @Override
@@ -168,10 +174,20 @@ public final class BlobFencingGuard extends RecordFencingGuard {
         if (!(failure instanceof BlobStorageException answer) || answer.getStatusCode() >= 500) {
             return Kind.UNKNOWN;
         }
-        if (isChanged(answer) || BlobErrorCode.LEASE_ID_MISSING.equals(answer.getErrorCode())) {
+        if (isChanged(answer) || isLeased(answer)) {
             return Kind.TRANSIENT;
         }
         return has(answer, CONFLICT) || has(answer, PRECONDITION_FAILED) ? Kind.PERMANENT : null;
+    }
+
+    private Mono<Void> observed(String name, Mono<Void> write) {
+        return access.observe(
+                write,
+                denial -> new FencingGuardException(
+                        Kind.UNKNOWN,
+                        "blob '" + FencingGuardException.excerpt(name) + "' may have been written before a denial: "
+                                + denial.getMessage(),
+                        denial));
     }
 
     /** Reads the fence again if the blob changed between the read and the write. */
@@ -207,7 +223,26 @@ public final class BlobFencingGuard extends RecordFencingGuard {
                 ? Mono.just(upload)
                 : blob.getTags().contextWrite(REPLY_TIMEOUT).map(upload::setTags);
         // G11: under onErrorContinue, the SDK could skip a failed block and commit the other blocks
-        return tagged.flatMap(blob::uploadWithResponse).then().onErrorStop();
+        return unlessLeasedSince(found, tagged.flatMap(blob::uploadWithResponse))
+                .onErrorStop();
+    }
+
+    private static Mono<Void> store(BlobAsyncClient blob, BlobProperties found, StoredFence fence) {
+        return unlessLeasedSince(found, blob.setMetadataWithResponse(with(found.getMetadata(), fence), ifStill(found)));
+    }
+
+    /** A lease that began after the read may have refused only the SDK's repeat of the write. (A12) */
+    private static Mono<Void> unlessLeasedSince(BlobProperties found, Mono<?> write) {
+        return write.then()
+                .onErrorMap(
+                        e -> isLeased(e) && found.getLeaseStatus() != LeaseStatusType.LOCKED,
+                        e -> new FencingGuardException(
+                                Kind.UNKNOWN, "another program leased the blob during a write: " + e.getMessage(), e));
+    }
+
+    private static boolean isLeased(Throwable failure) {
+        return failure instanceof BlobStorageException answer
+                && BlobErrorCode.LEASE_ID_MISSING.equals(answer.getErrorCode());
     }
 
     private static BlobRequestConditions ifStill(BlobProperties found) {

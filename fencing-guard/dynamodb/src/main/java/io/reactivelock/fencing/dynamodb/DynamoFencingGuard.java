@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.dynamodb;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.RecordFencingGuard;
@@ -32,8 +33,9 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
  *         .block();
  * }</pre>
  *
- * <p>Updates must be idempotent ({@code SET}, not {@code ADD}), because the SDK retries unanswered requests. A call
- * times out after 30 s with an unknown outcome, unless the client or the request has an {@code apiCallTimeout}.
+ * <p>An update has at most one effect: the SDK repeats it only if it was throttled or never sent. After a lost reply or
+ * a server error, its outcome is unknown. A call times out after 30 s with an unknown outcome, unless the client or the
+ * request has an {@code apiCallTimeout}.
  *
  * <p>A global table needs multi-Region strong consistency; otherwise the last writer wins. The first advance creates a
  * missing item. Deleting an item deletes its fence.
@@ -48,13 +50,13 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
             AwsRequestOverrideConfiguration.builder().build();
     private static final String REGION_CONFLICT = "ReplicatedWriteConflictException";
 
-    /** Limits the whole call: a limit for each attempt would make the SDK repeat a slow update. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
     private final DynamoDbAsyncClient client;
     private final String table;
     private final String key;
     private final boolean clientHasTimeout;
+    private final SingleEffect singleEffect = new SingleEffect();
 
     private DynamoFencingGuard(DynamoDbAsyncClient client, String table, String key, FencingGuardOptions options) {
         super(options);
@@ -102,21 +104,63 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
     }
 
     /**
-     * Updates the item if its fence matches the token. The holder must have advanced.
+     * Updates the item if its fence matches the token. The holder must have advanced. If the fence matches and the
+     * update's own condition does not, the call fails with {@link ConditionalCheckFailedException}.
      *
      * @param resource the value of the item's partition key
      * @param token the lease's fencing token
-     * @param update builds the update, which must not change the fence; the guard overwrites table, key and condition
+     * @param update builds the update, which must not change the fence; the guard overwrites table and key
      * @return a Mono that completes when the item is written
      */
     public Mono<Void> update(String resource, FencingToken token, UnaryOperator<UpdateItemRequest.Builder> update) {
-        return guarded(resource, token, Mono.defer(() -> send(resource, fence(token), update, HAS_FENCE)));
+        return guarded(
+                resource,
+                token,
+                Mono.defer(() -> write(
+                        resource,
+                        fence(token),
+                        update.apply(UpdateItemRequest.builder()).build())));
+    }
+
+    private Mono<Void> write(String resource, StoredFence fence, UpdateItemRequest wanted) {
+        String condition = wanted.conditionExpression();
+        UpdateItemRequest once = wanted.toBuilder()
+                .conditionExpression(condition == null ? HAS_FENCE : HAS_FENCE + " AND " + enclosed(condition))
+                .overrideConfiguration(wanted.overrideConfiguration().orElse(NO_OVERRIDES).toBuilder()
+                        .addPlugin(singleEffect)
+                        .build())
+                .build();
+        return send(resource, fence, once)
+                .onErrorResume(
+                        ConditionalCheckFailedException.class,
+                        e -> condition == null
+                                ? refused()
+                                : read(resource)
+                                        .filter(fence::equals)
+                                        .hasElement()
+                                        .flatMap(own -> own ? Mono.error(e) : refused()));
+    }
+
+    /** Returns the condition in one pair of parentheses, because DynamoDB rejects a redundant pair. */
+    private static String enclosed(String condition) {
+        String text = condition.strip();
+        boolean enclosed = text.startsWith("(");
+        int depth = 0;
+        for (int i = 0; i < text.length() && depth >= 0; i++) {
+            depth += text.charAt(i) == '(' ? 1 : text.charAt(i) == ')' ? -1 : 0;
+            enclosed &= depth > 0 || i == text.length() - 1;
+        }
+        if (depth != 0) {
+            throw new IllegalArgumentException("conditionExpression must have balanced parentheses, but was '"
+                    + FencingGuardException.excerpt(condition) + "'");
+        }
+        return enclosed ? text : "(" + text + ")";
     }
 
     /**
      * Calls {@link #update(String, FencingToken, UnaryOperator)} with the lease in the Reactor Context.
      *
-     * @param update builds the update, which must not change the fence; the guard overwrites table, key and condition
+     * @param update builds the update, which must not change the fence; the guard overwrites table and key
      * @return a Mono that completes when the item is written
      */
     public Mono<Void> update(UnaryOperator<UpdateItemRequest.Builder> update) {
@@ -135,16 +179,14 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
     }
 
     private Mono<Void> store(String resource, StoredFence fence, String condition) {
-        return send(
-                resource,
-                fence,
-                update -> update.updateExpression("SET fence = :fence, fence_holder = :fence_holder"),
-                condition);
+        UpdateItemRequest request = UpdateItemRequest.builder()
+                .updateExpression("SET fence = :fence, fence_holder = :fence_holder")
+                .conditionExpression(condition)
+                .build();
+        return send(resource, fence, request).onErrorResume(ConditionalCheckFailedException.class, e -> refused());
     }
 
-    private Mono<Void> send(
-            String resource, StoredFence fence, UnaryOperator<UpdateItemRequest.Builder> update, String condition) {
-        UpdateItemRequest wanted = update.apply(UpdateItemRequest.builder()).build();
+    private Mono<Void> send(String resource, StoredFence fence, UpdateItemRequest wanted) {
         Map<String, AttributeValue> values = new HashMap<>(wanted.expressionAttributeValues());
         values.put(":fence", AttributeValue.fromN(String.valueOf(fence.token())));
         values.put(":fence_holder", AttributeValue.fromS(fence.holder()));
@@ -152,12 +194,9 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
                 .tableName(table)
                 .key(Map.of(key, AttributeValue.fromS(resource)))
                 .expressionAttributeValues(values)
-                .conditionExpression(condition)
                 .overrideConfiguration(limited(wanted.overrideConfiguration().orElse(NO_OVERRIDES)))
                 .build();
-        return Mono.fromFuture(() -> client.updateItem(fenced))
-                .onErrorResume(ConditionalCheckFailedException.class, e -> refused())
-                .then();
+        return Mono.fromFuture(() -> client.updateItem(fenced)).then();
     }
 
     @Override
@@ -188,10 +227,16 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
     /** The SDK reports its last attempt. An earlier attempt may have had an effect, even if the last was throttled. */
     @Override
     protected @Nullable Kind kind(Throwable failure) {
+        if (failure instanceof ConditionalCheckFailedException) {
+            return null; // the condition of an update, which is never repeated after an effect
+        }
         if (failure instanceof DynamoDbException answer) {
+            boolean repeated = Objects.requireNonNullElse(answer.numAttempts(), 1) > 1;
             boolean conflict = answer.awsErrorDetails() != null
                     && REGION_CONFLICT.equals(answer.awsErrorDetails().errorCode());
-            return answer.statusCode() >= 500 || answer.isThrottlingException() || conflict ? Kind.UNKNOWN : null;
+            return answer.statusCode() >= 500 || answer.isThrottlingException() || conflict || repeated
+                    ? Kind.UNKNOWN
+                    : null;
         }
         return failure instanceof SdkClientException ? Kind.UNKNOWN : null;
     }

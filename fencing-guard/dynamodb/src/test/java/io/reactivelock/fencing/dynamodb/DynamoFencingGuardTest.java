@@ -1,11 +1,14 @@
 package io.reactivelock.fencing.dynamodb;
 
+import static io.reactivelock.fencing.dynamodb.DynamoTable.TABLE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.RecordFencingGuard;
 import io.reactivelock.fencing.RecordGuardContract;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.net.URI;
@@ -19,32 +22,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpResponse;
-import software.amazon.awssdk.http.crt.AwsCrtAsyncHttpClient;
-import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
-import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
-import software.amazon.awssdk.services.dynamodb.model.BillingMode;
+import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
 import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
-import software.amazon.awssdk.services.dynamodb.model.KeySchemaElement;
-import software.amazon.awssdk.services.dynamodb.model.KeyType;
-import software.amazon.awssdk.services.dynamodb.model.ResourceInUseException;
-import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
 import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
 
 class DynamoFencingGuardTest implements RecordGuardContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);
 
-    private static final String TABLE = "fencing-guard";
     private static final Map<String, Duration> LIMITS = new ConcurrentHashMap<>();
 
     private static DynamoDbAsyncClient client;
@@ -52,27 +46,9 @@ class DynamoFencingGuardTest implements RecordGuardContract {
 
     @BeforeAll
     static void connect() {
-        client = DynamoDbAsyncClient.builder()
-                .httpClientBuilder(AwsCrtAsyncHttpClient.builder())
-                .endpointOverride(URI.create(OptionalServer.DYNAMODB.address()))
-                .overrideConfiguration(it -> it.addExecutionInterceptor(new LimitRecorder()))
-                .region(Region.EU_CENTRAL_1)
-                .credentialsProvider(StaticCredentialsProvider.create(AwsBasicCredentials.create("any", "any")))
-                .build();
-        Mono.fromFuture(() -> client.createTable(table -> table.tableName(TABLE)
-                        .billingMode(BillingMode.PAY_PER_REQUEST)
-                        .attributeDefinitions(AttributeDefinition.builder()
-                                .attributeName("id")
-                                .attributeType(ScalarAttributeType.S)
-                                .build())
-                        .keySchema(KeySchemaElement.builder()
-                                .attributeName("id")
-                                .keyType(KeyType.HASH)
-                                .build())))
-                .then()
-                .onErrorResume(ResourceInUseException.class, exists -> Mono.empty())
-                .then(Mono.fromFuture(() -> client.waiter().waitUntilTableExists(table -> table.tableName(TABLE))))
-                .block(PATIENCE);
+        client = DynamoTable.client(
+                URI.create(OptionalServer.DYNAMODB.address()), it -> it.addExecutionInterceptor(new LimitRecorder()));
+        DynamoTable.create(client);
         guard = DynamoFencingGuard.create(client, TABLE, "id");
     }
 
@@ -112,6 +88,43 @@ class DynamoFencingGuardTest implements RecordGuardContract {
                                 .overrideConfiguration(it -> it.apiCallTimeout(PATIENCE)))
                 .block(PATIENCE);
         assertThat(LIMITS).containsEntry(resource, PATIENCE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"content = :old", "(content = :old)", "(content = :old) OR (attribute_exists(unused))"})
+    @DisplayName("E1: an update needs both its own condition and the fence, and reports which one failed")
+    void keepsTheConditionOfAnUpdate(String condition) {
+        String resource = RecordGuardContract.newResource();
+        FencingToken token = RecordGuardContract.token(7);
+        guard.advance(resource, token).then(write(resource, token, "one")).block(PATIENCE);
+
+        assertThatThrownBy(() -> replace(resource, token, condition, "other"))
+                .isInstanceOf(ConditionalCheckFailedException.class);
+        assertThat(read(resource).block(PATIENCE)).isEqualTo("one");
+        replace(resource, token, condition, "one");
+        assertThat(read(resource).block(PATIENCE)).isEqualTo("new");
+
+        guard.advance(resource, RecordGuardContract.token(8)).block(PATIENCE);
+        assertThatThrownBy(() -> replace(resource, token, condition, "new")).isInstanceOf(StaleTokenException.class);
+    }
+
+    @Test
+    @DisplayName("E1: a condition cannot close the parenthesis that binds it to the fence")
+    void rejectsAnUnbalancedCondition() {
+        assertThatThrownBy(() -> replace("item", RecordGuardContract.token(7), "a = :old) OR (b = :old", "one"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("balanced");
+    }
+
+    private static void replace(String resource, FencingToken token, String condition, String old) {
+        guard.update(
+                        resource,
+                        token,
+                        update -> update.updateExpression("SET content = :new")
+                                .conditionExpression(condition)
+                                .expressionAttributeValues(
+                                        Map.of(":old", AttributeValue.fromS(old), ":new", AttributeValue.fromS("new"))))
+                .block(PATIENCE);
     }
 
     private static final class LimitRecorder implements ExecutionInterceptor {

@@ -24,9 +24,11 @@ import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.result.UpdateResult;
 import com.mongodb.reactivestreams.client.MongoCollection;
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.RecordFencingGuard;
+import io.reactivelock.spi.WriteAccess;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.bson.Document;
@@ -66,7 +68,14 @@ public final class MongoFencingGuard extends RecordFencingGuard {
     private static final Set<Integer> INTERRUPTED =
             Set.of(6, 7, 24, 50, 89, 91, 112, 133, 134, 189, 262, 9001, 10107, 11600, 11601, 11602, 13435, 13436);
 
+    /** Unauthorized, and the quota of Atlas. The server checks both before it recognises the driver's repeat. */
+    private static final Set<Integer> DENIED = Set.of(13, 8000);
+
+    /** Codes for a repeat whose first result the server has forgotten. */
+    private static final Set<Integer> FORGOTTEN = Set.of(217, 225);
+
     private final MongoCollection<Document> collection;
+    private final WriteAccess access = new WriteAccess(failure -> has(failure, DENIED));
 
     private MongoFencingGuard(MongoCollection<Document> collection, FencingGuardOptions options) {
         super(options);
@@ -111,7 +120,7 @@ public final class MongoFencingGuard extends RecordFencingGuard {
         return guarded(
                 id,
                 token,
-                Mono.defer(() -> Mono.from(collection.updateOne(fenced, update)))
+                send(id, fenced, update, new UpdateOptions())
                         .flatMap(result -> result.getMatchedCount() == 0 ? refused() : Mono.empty()));
     }
 
@@ -131,30 +140,44 @@ public final class MongoFencingGuard extends RecordFencingGuard {
         Bson lower =
                 or(eq(FENCE, null), lt(FENCE, token.value()), and(eq(FENCE, token.value()), eq(HOLDER, holder(token))));
         return store(
+                        id,
                         and(eq(ID, id), lower),
                         new StoredFence(token.value(), holder(token)),
                         new UpdateOptions().upsert(true))
-                .onErrorResume(
-                        MongoException.class,
-                        e -> ErrorCategory.fromErrorCode(e.getCode()) == ErrorCategory.DUPLICATE_KEY
-                                ? refused()
-                                : Mono.error(e))
+                .onErrorResume(MongoFencingGuard::isDuplicate, e -> refused())
                 .then();
     }
 
     @Override
     protected Mono<Void> replaceFence(String id, StoredFence fence) {
-        return store(and(eq(ID, id), lte(FENCE, fence.token())), fence, new UpdateOptions())
+        return store(id, and(eq(ID, id), lte(FENCE, fence.token())), fence, new UpdateOptions())
                 .flatMap(result -> result.getMatchedCount() == 0 ? refused() : Mono.empty());
     }
 
     /** Storing a fence is idempotent, so it can be repeated even with {@code retryWrites=false}. */
-    private Mono<UpdateResult> store(Bson filter, StoredFence fence, UpdateOptions options) {
+    private Mono<UpdateResult> store(String id, Bson filter, StoredFence fence, UpdateOptions options) {
         Bson update = combine(set(FENCE, fence.token()), set(HOLDER, fence.holder()));
-        return Mono.defer(() -> Mono.from(collection.updateOne(filter, update, options)))
-                .retryWhen(Retry.max(ADVANCE_RETRIES)
-                        .filter(MongoFencingGuard::wasInterrupted)
-                        .onRetryExhaustedThrow((retry, last) -> last.failure()));
+        Mono<UpdateResult> attempt = send(id, filter, update, options);
+        // The first attempt may have stored the fence, so only a higher fence makes the outcome known. (A12)
+        return attempt.onErrorResume(
+                MongoFencingGuard::wasInterrupted,
+                first -> attempt.retryWhen(Retry.max(ADVANCE_RETRIES - 1).filter(MongoFencingGuard::wasInterrupted))
+                        .onErrorMap(later -> isDuplicate(later) ? later : first));
+    }
+
+    private Mono<UpdateResult> send(String id, Bson filter, Bson update, UpdateOptions options) {
+        return access.observe(
+                Mono.defer(() -> Mono.from(collection.updateOne(filter, update, options))),
+                denial -> new FencingGuardException(
+                        Kind.UNKNOWN,
+                        "document '" + FencingGuardException.excerpt(id) + "' may have been written before a denial: "
+                                + denial.getMessage(),
+                        denial));
+    }
+
+    private static boolean isDuplicate(Throwable failure) {
+        return failure instanceof MongoException error
+                && ErrorCategory.fromErrorCode(error.getCode()) == ErrorCategory.DUPLICATE_KEY;
     }
 
     @Override
@@ -171,7 +194,8 @@ public final class MongoFencingGuard extends RecordFencingGuard {
                 || failure instanceof MongoWriteConcernException
                 || failure instanceof MongoNotPrimaryException
                 || failure instanceof MongoNodeIsRecoveringException
-                || wasInterrupted(failure)) {
+                || wasInterrupted(failure)
+                || has(failure, FORGOTTEN)) {
             return Kind.UNKNOWN;
         }
         // the driver found no server or no connection, and sent nothing
@@ -181,7 +205,11 @@ public final class MongoFencingGuard extends RecordFencingGuard {
     }
 
     private static boolean wasInterrupted(Throwable failure) {
-        return failure instanceof MongoException error && INTERRUPTED.contains(error.getCode());
+        return has(failure, INTERRUPTED);
+    }
+
+    private static boolean has(Throwable failure, Set<Integer> codes) {
+        return failure instanceof MongoException error && codes.contains(error.getCode());
     }
 
     private static String holder(FencingToken token) {

@@ -112,6 +112,17 @@ class MongoGuardFaultTest {
         assertThat(updates).hasSize(3);
     }
 
+    @Test
+    @DisplayName("A12: an advance has an unknown outcome if its repeat after a step-down is rejected")
+    void doubtsARejectedRepeat() {
+        Document validated = Document.parse("{create: 'validated', validator: {required: {$exists: true}}}");
+        Mono.from(client.getDatabase("shop").runCommand(validated)).block(PATIENCE);
+        interruptNextUpdate();
+
+        assertUnknown(MongoFencingGuard.create(client.getDatabase("shop").getCollection("validated"))
+                .advance(item, token));
+    }
+
     @ParameterizedTest
     @CsvSource({"189, UNKNOWN", "121,"})
     @DisplayName("E9: a step-down as a write error has an unknown outcome; a failed validation passes through")
