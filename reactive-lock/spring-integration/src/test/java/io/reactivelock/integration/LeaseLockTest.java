@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -243,6 +244,52 @@ class LeaseLockTest {
         network.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.PERMANENT));
         store.steal(NAME);
         assertThatThrownBy(() -> lock.tryLock(1, SECONDS)).isInstanceOf(CannotAcquireLockException.class);
+    }
+
+    @Test
+    @DisplayName("outlasts an outage of the store within the caller's time, and reports one that is longer")
+    void outlastsAnOutage() throws Exception {
+        network.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.TRANSIENT));
+        network.always(LockOperation.ENQUEUE, LockFault.refuse(Kind.TRANSIENT));
+        assertThatThrownBy(lock::tryLock).isInstanceOf(CannotAcquireLockException.class);
+        assertThatThrownBy(() -> lock.tryLock(20, MILLISECONDS)).isInstanceOf(CannotAcquireLockException.class);
+
+        long attempts = network.calls(LockOperation.ENQUEUE);
+        Worker<Boolean> waiter = Worker.start(() -> registry.executeLocked("key", () -> true));
+        until(() -> waiter.task().isDone() || network.calls(LockOperation.ENQUEUE) > attempts);
+        network.heal();
+        until(() -> {
+            time.advanceTimeBy(Duration.ofMillis(100));
+            return waiter.task().isDone();
+        });
+
+        assertThat(waiter.result()).isTrue();
+    }
+
+    @Test
+    @DisplayName("repeats an advance within the caller's time")
+    void outlastsAnOutageOfTheGuard() {
+        AtomicInteger advances = new AtomicInteger();
+        FencingGuard guard = new FencingGuard() {
+            @Override
+            public Mono<Void> advance(String resource, FencingToken token) {
+                return Mono.defer(() -> advances.incrementAndGet() > 2
+                        ? Mono.empty()
+                        : Mono.error(new FencingGuardException(FencingGuardException.Kind.TRANSIENT, "away", null)));
+            }
+
+            @Override
+            public FencingGuardOptions options() {
+                return FencingGuardOptions.defaults();
+            }
+        };
+        Lock fenced = registry.guard(guard).obtain("key");
+        assertThatThrownBy(fenced::tryLock).isInstanceOf(CannotAcquireLockException.class);
+
+        fenced.lock();
+        fenced.unlock();
+
+        assertThat(advances).hasValue(3);
     }
 
     @Test
