@@ -8,8 +8,9 @@ import io.reactivelock.fencing.r2dbc.R2dbcHandleContract;
 import io.reactivelock.fencing.r2dbc.R2dbcSubject;
 import io.reactivelock.fencing.r2dbc.RoundTripContract;
 import io.reactivelock.testservers.MySqlDatabase;
-import io.reactivelock.testservers.MySqlExtension;
+import io.reactivelock.testservers.MySqlServer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.TestInstance;
@@ -17,12 +18,13 @@ import org.junit.jupiter.api.TestInstance;
 /** The contracts over R2DBC. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class R2dbcOnMySql extends MySqlGuardContract {
-    private final MySqlExtension server;
+    private final Supplier<MySqlServer> server;
     private final Function<MySqlDatabase, String> url;
     private final RoundTripContract.Limits roundTrips;
     private MySqlGuardDatabase database;
 
-    R2dbcOnMySql(MySqlExtension server, Function<MySqlDatabase, String> url, RoundTripContract.Limits roundTrips) {
+    R2dbcOnMySql(
+            Supplier<MySqlServer> server, Function<MySqlDatabase, String> url, RoundTripContract.Limits roundTrips) {
         this.server = server;
         this.url = url;
         this.roundTrips = roundTrips;
@@ -30,7 +32,7 @@ abstract class R2dbcOnMySql extends MySqlGuardContract {
 
     @BeforeAll
     void createDatabase() {
-        database = MySqlGuardDatabase.create(server.server(), url);
+        database = MySqlGuardDatabase.create(server.get(), url);
     }
 
     @Override

@@ -575,7 +575,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         @Test
         void acceptsACallersTransactionOnlyWhileItHasSetTheVariable() { // E17
             GuardSession own = connect(guard);
-            Mono<Void> check = own.run("BEGIN").then(guard.check(own, "item:" + mine, token));
+            Mono<Void> check = own.run("START TRANSACTION").then(guard.check(own, "item:" + mine, token));
             Mono<Void> update = own.run(sql("UPDATE $t SET amount = 1 WHERE sku = '$m'"));
 
             assertState(failure(check.then(update)), UNFENCED);

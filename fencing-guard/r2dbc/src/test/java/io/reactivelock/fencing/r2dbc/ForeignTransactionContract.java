@@ -148,11 +148,12 @@ public abstract class ForeignTransactionContract<D extends GuardDatabase> extend
         String foreign = Database.resource();
         GuardSession careless = single.borrow().blockOptional(PATIENCE).orElseThrow();
         if (begin == Begin.ANSWERED) {
-            await(careless.run("BEGIN").then(careless.run("INSERT INTO log (resource) VALUES ('" + foreign + "')")));
+            await(careless.run("START TRANSACTION")
+                    .then(careless.run("INSERT INTO log (resource) VALUES ('" + foreign + "')")));
         } else {
             long replied = proxy.replyBytes();
             proxy.holdReplies();
-            start(careless.run(begin == Begin.ON_ITS_WAY ? "BEGIN" : "START TRANSACTION READ ONLY"));
+            start(careless.run(begin == Begin.ON_ITS_WAY ? "START TRANSACTION" : "START TRANSACTION READ ONLY"));
             await(proxy.whenReplyBytes(replied + 1));
         }
         start(careless.close());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.R2dbcBadGrammarException;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.FencingToken;
@@ -213,7 +214,9 @@ public record R2dbcSubject(
     record R2dbcSession(Connection connection) implements GuardSession {
         @Override
         public Mono<Void> begin() {
-            return Mono.defer(() -> Mono.from(connection.beginTransaction()));
+            return Mono.defer(() -> Mono.from(connection.beginTransaction()))
+                    // both drivers send BEGIN, which opens a block in MariaDB's mode ORACLE
+                    .onErrorResume(R2dbcBadGrammarException.class, e -> run("START TRANSACTION"));
         }
 
         @Override

@@ -145,7 +145,7 @@ final class StaleWriteRace {
     private Mono<Boolean> inTransaction(Function<GuardSession, Mono<Boolean>> work) {
         return borrowing(
                 holder,
-                it -> it.run("BEGIN")
+                it -> it.run("START TRANSACTION")
                         .then(work.apply(it))
                         .delayUntil(done -> it.run("COMMIT"))
                         .onErrorResume(e -> it.run("ROLLBACK").then(Mono.error(e))));

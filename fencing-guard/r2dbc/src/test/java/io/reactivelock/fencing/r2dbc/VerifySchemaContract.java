@@ -133,8 +133,8 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
 
         @Test
         void rejectsTablesWithoutTransactions() {
-            own.execute("CREATE TABLE fencing_guard (id INT) ENGINE = MyISAM");
-            database.execute("CREATE TABLE flat (id INT) ENGINE = MyISAM");
+            own.execute("CREATE TABLE fencing_guard (id INT PRIMARY KEY) ENGINE = MyISAM");
+            database.execute("CREATE TABLE flat (id INT PRIMARY KEY) ENGINE = MyISAM");
 
             assertFails(asking.createSchema(), Kind.PERMANENT, "InnoDB");
             assertFails(guard.enforce("flat", "id"), Kind.PERMANENT, "InnoDB");

@@ -102,7 +102,7 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
                         first,
                         connection -> connection
                                 .run(end)
-                                .then(connection.run("BEGIN"))
+                                .then(connection.run("START TRANSACTION"))
                                 .then(insert(connection, "unguarded"))),
                 Kind.PERMANENT,
                 "ended the transaction");

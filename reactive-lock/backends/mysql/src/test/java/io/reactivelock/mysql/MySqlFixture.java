@@ -25,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -175,9 +176,10 @@ final class MySqlFixture implements AutoCloseable {
         return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
-    /** Runs statements in one new session. */
+    /** Runs statements in one new session, and commits them even if the server's default is not to. */
     void execute(String... statements) {
-        database.execute(statements);
+        database.execute(Stream.concat(Stream.of("SET autocommit = 1"), Stream.of(statements))
+                .toArray(String[]::new));
     }
 
     /** Returns the first value of a query as text, or "" if it has no row. */

@@ -23,20 +23,25 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("nightly")
 class MySqlVariantsTest {
     private static final String ZONE = "SET time_zone = '+05:00'";
+    private static final String SNAPSHOTS = "SET sql_notes = 1 /*M!101108 , innodb_snapshot_isolation = 1 */";
     private static final String SAFE_UPDATES = "SET sql_safe_updates = 1";
     private static final String SERIALIZABLE = "SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE";
-    private static final String MODES = "ANSI,NO_BACKSLASH_ESCAPES,HIGH_NOT_PRECEDENCE,PAD_CHAR_TO_FULL_LENGTH";
+    private static final String MODES =
+            "ANSI,TRADITIONAL,NO_BACKSLASH_ESCAPES,HIGH_NOT_PRECEDENCE,PAD_CHAR_TO_FULL_LENGTH";
 
     abstract static class Variants {
         abstract MySqlServer server();
 
         abstract String modes();
 
+        /** Starts a server with unusual settings. */
+        abstract MySqlServer startOddServer();
+
         @Nested
         class MariadbDriver extends MySqlBackendContract {
             @Override
             MySqlFixture newFixture() {
-                return new MySqlFixture(server(), MySqlDatabase::r2dbcMariadbUrl, ZONE);
+                return new MySqlFixture(server(), MySqlDatabase::r2dbcMariadbUrl, ZONE, SNAPSHOTS);
             }
         }
 
@@ -80,6 +85,25 @@ class MySqlVariantsTest {
         }
 
         @Nested
+        class OddServer extends MySqlBackendContract {
+            private MySqlServer odd;
+
+            @Override
+            MySqlFixture newFixture() {
+                odd = startOddServer();
+                // this driver keeps the server's auto-commit mode
+                return new MySqlFixture(odd, MySqlDatabase::r2dbcMysqlUrl);
+            }
+
+            @Override
+            @AfterAll
+            void close() {
+                super.close();
+                odd.close();
+            }
+        }
+
+        @Nested
         @Execution(ExecutionMode.CONCURRENT)
         @TestInstance(TestInstance.Lifecycle.PER_CLASS)
         class ClientOnMysqlDriver implements LockCancellationContract, LockQueueContract {
@@ -119,7 +143,16 @@ class MySqlVariantsTest {
 
         @Override
         String modes() {
-            return MODES + ",SIMULTANEOUS_ASSIGNMENT,EMPTY_STRING_IS_NULL";
+            return MODES + ",SIMULTANEOUS_ASSIGNMENT,EMPTY_STRING_IS_NULL,ORACLE";
+        }
+
+        @Override
+        MySqlServer startOddServer() {
+            return MySqlServer.start(
+                    MySqlFlavour.MARIADB,
+                    "--sql-mode=ORACLE,EMPTY_STRING_IS_NULL,TRADITIONAL",
+                    "--character-set-server=latin1",
+                    "--init-connect=SET autocommit = 0");
         }
     }
 
@@ -136,6 +169,19 @@ class MySqlVariantsTest {
         @Override
         String modes() {
             return MODES;
+        }
+
+        @Override
+        MySqlServer startOddServer() {
+            return MySqlServer.start(
+                    MySqlFlavour.MYSQL,
+                    "--sql-mode=",
+                    "--character-set-server=utf8mb3",
+                    "--collation-server=utf8mb3_general_ci",
+                    "--sql-require-primary-key=1",
+                    "--sql-generate-invisible-primary-key=1",
+                    "--binlog-format=MIXED",
+                    "--autocommit=0");
         }
     }
 }
