@@ -14,6 +14,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.mysqlclient.MySQLBuilder;
 import io.vertx.mysqlclient.MySQLConnectOptions;
+import io.vertx.mysqlclient.SslMode;
 import io.vertx.pgclient.PgBuilder;
 import io.vertx.pgclient.PgConnectOptions;
 import io.vertx.sqlclient.ClientBuilder;
@@ -84,7 +85,10 @@ public final class Database implements AutoCloseable {
                 pair,
                 database.connect(),
                 pair.driver().equals("r2dbc-mysql") ? database.r2dbcMysqlUrl() : database.r2dbcMariadbUrl(),
-                () -> MySQLBuilder.pool().connectingTo(MySQLConnectOptions.fromUri(database.vertxUri())));
+                // by default, Vert.x 5.2 leaks a socket whenever it falls back from an untrusted certificate
+                () -> MySQLBuilder.pool()
+                        .connectingTo(
+                                MySQLConnectOptions.fromUri(database.vertxUri()).setSslMode(SslMode.DISABLED)));
     }
 
     public Pair pair() {
