@@ -20,6 +20,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.mysqlclient.MySQLBuilder;
 import io.vertx.mysqlclient.MySQLConnectOptions;
+import io.vertx.mysqlclient.SslMode;
 import io.vertx.mysqlclient.MySQLConnection;
 import io.vertx.pgclient.PgBuilder;
 import io.vertx.pgclient.PgConnectOptions;
@@ -73,6 +74,7 @@ record VertxFencingSubject(
         return (database, host, port, size, settings) -> {
             MySQLConnectOptions options = MySQLConnectOptions.fromUri(
                             database.user().at(host, port).vertxUri())
+                    .setSslMode(SslMode.DISABLED)
                     .setCachePreparedStatements(true);
             Function<SqlConnection, Future<SqlConnection>> setUp = connection -> connection
                     .query(String.join("; ", MySqlGuardDatabase.setUp(settings)))

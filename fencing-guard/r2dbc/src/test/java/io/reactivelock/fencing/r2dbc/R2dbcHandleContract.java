@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
+import java.time.Duration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -49,6 +50,23 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
 
         assertFails(Mono.from(unread.getRowsUpdated()), Kind.PERMANENT, "the work has ended");
         assertThat(written()).isEqualTo(committed);
+    }
+
+    @Test
+    void aResultOfACancelledSeriesKeepsItsBinding() { // E22
+        String numbered = database.sql("INSERT INTO log (resource, seq) VALUES ($1, $2)");
+
+        Long rows = write(tx -> Mono.from(tx.createStatement(numbered)
+                        .bind(0, resource)
+                        .bind(1, 1L)
+                        .add()
+                        .bind(0, resource)
+                        .bind(1, 2L)
+                        .execute())
+                .flatMap(result -> Mono.delay(Duration.ofMillis(1)).then(Mono.from(result.getRowsUpdated()))));
+
+        assertThat(rows).isEqualTo(1);
+        assertThat(written()).isBetween(1L, 2L);
     }
 
     @Test

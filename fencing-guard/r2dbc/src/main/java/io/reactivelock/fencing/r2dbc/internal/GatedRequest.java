@@ -69,7 +69,7 @@ final class GatedRequest extends Flux<Object> {
             Object lent = handle.emitsResults() ? handle.lent(value, request) : value;
             if (!isWithdrawn) {
                 actual.onNext(lent);
-            } else if (handle.emitsResults()) {
+            } else if (handle.emitsResults() && !handle.sendsOnlyWhenRead()) {
                 // the unread rows of a dropped result would stall the connection
                 Flux.from(((Result) lent).getRowsUpdated()).onErrorComplete().subscribe();
             }
@@ -113,8 +113,7 @@ final class GatedRequest extends Flux<Object> {
 
         private void stop() {
             if (hasEnded.compareAndSet(false, true)) {
-                super.cancel();
-                handle.cancelled(request);
+                handle.cancel(request, super::cancel);
             }
         }
     }

@@ -119,10 +119,26 @@ final class R2dbcHandle extends Handle {
     }
 
     /**
-     * Ends a cancelled request. r2dbc-mariadb sends each set of parameters from its own thread, possibly during the
+     * Tells whether this is a series of bindings on r2dbc-postgresql, which stops at its first unread result. A cancel
+     * would empty a binding that is being sent, and so abort the transaction.
+     */
+    boolean sendsOnlyWhenRead() {
+        return isSeries
+                && target instanceof Statement
+                && session instanceof R2dbcSession own
+                && !own.pool().isMySql();
+    }
+
+    /**
+     * Cancels a request and ends it. r2dbc-mariadb sends each set of parameters from its own thread, possibly during the
      * cancel. A further reply comes from the same thread, and so proves that it has stopped.
      */
-    void cancelled(Gate.Request request) {
+    void cancel(Gate.Request request, Runnable ofDriver) {
+        if (sendsOnlyWhenRead()) {
+            request.end();
+            return;
+        }
+        ofDriver.run();
         if (isSeries) {
             session.send(Sql.of("SELECT 1")).subscribe(null, failed -> request.end(), request::end);
         } else {
