@@ -305,9 +305,13 @@ SQL SECURITY INVOKER
 BEGIN
     DECLARE v_limit DATETIME(6) DEFAULT UTC_TIMESTAMP(6) - INTERVAL p_age_seconds SECOND;
     DECLARE v_young, v_floor, v_deleted BIGINT;
+    -- without auto-commit, these reads would leave a transaction open
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    START TRANSACTION;
     SELECT MAX(token) INTO v_young FROM fencing_guard WHERE resource <> '' AND advanced_at >= v_limit;
     SELECT COALESCE(MAX(token), 0) INTO v_floor FROM fencing_guard
     WHERE resource <> '' AND advanced_at < v_limit AND token < v_young;
+    COMMIT AND NO CHAIN NO RELEASE;
     CALL fencing_guard_raise_floor(v_floor);
     BEGIN
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN ROLLBACK AND NO CHAIN NO RELEASE; RESIGNAL; END;

@@ -305,7 +305,8 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
 
             await(restored.advance(Map.of("old", token(20), "young", token(30), "stray", token(99))));
             other.execute("UPDATE fencing_guard SET advanced_at = '2000-01-01' WHERE resource <> 'young'");
-            assertThat(other.user().execute("SET sql_safe_updates = 1", "CALL fencing_guard_clean(86400)"))
+            String settings = "SET sql_safe_updates = 1, autocommit = 0";
+            assertThat(other.user().execute(settings, "CALL fencing_guard_clean(86400)"))
                     .containsExactly("1");
             assertStale(restored.advance("old", token(20)), 20);
             await(restored.advance("old", token(31)));
