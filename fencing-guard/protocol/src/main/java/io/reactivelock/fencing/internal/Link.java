@@ -121,7 +121,8 @@ public final class Link<C> extends Borrowed {
 
     /** Asks the server to stop the running statement. */
     Mono<Void> interrupt(boolean isLast) {
-        return Mono.defer(() -> dialect.interrupt(this, isLast)).timeout(isLast ? Lender.LONGEST_INTERRUPT : timeouts.length());
+        return Mono.defer(() -> dialect.interrupt(this, isLast))
+                .timeout(isLast ? Lender.LONGEST_INTERRUPT : timeouts.length());
     }
 
     /** Returns a lender of connections beside this one. */

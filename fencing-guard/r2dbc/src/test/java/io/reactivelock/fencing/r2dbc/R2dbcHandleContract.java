@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.r2dbc;
 
-import java.time.Duration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +12,7 @@ import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;

@@ -78,7 +78,8 @@ public abstract class BackendConnections {
 
     /** Sends a call on a new connection, because all others may be blocked. At most one of these is open. */
     protected final Mono<Void> beside(BackendCall<?> call) {
-        return interrupts.limit(turns.take(bypass.lendWithDeadline(
+        return interrupts
+                .limit(turns.take(bypass.lendWithDeadline(
                         borrowed -> call.on(borrowed.connection()).onErrorComplete(e -> borrowed.isCancelled()),
                         silent -> Mono.empty())))
                 .then();
