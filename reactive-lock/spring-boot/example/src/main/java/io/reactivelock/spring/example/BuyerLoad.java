@@ -5,8 +5,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Flux;
@@ -19,7 +22,11 @@ final class BuyerLoad {
     private static final Duration BEFORE_NEXT_TRY = Duration.ofMillis(100);
     private static final int SOLD_OUT = 410;
 
+    /** A holder either notices its loss before the write, or meets the fence. */
+    private static final Pattern REFUSAL = Pattern.compile("urn:reactive-lock:(lease-lost|stale)");
+
     private final Map<Integer, LongAdder> answers = new ConcurrentSkipListMap<>();
+    private final List<String> refusals = new CopyOnWriteArrayList<>();
     private final AtomicLong bought = new AtomicLong();
     private final AtomicLong soldOut = new AtomicLong();
 
@@ -36,7 +43,9 @@ final class BuyerLoad {
     private Mono<Void> buy(String sku, WebClient http) {
         return http.post()
                 .uri("/items/{sku}/purchase", sku)
-                .exchangeToMono(response -> response.releaseBody().thenReturn(response.statusCode()))
+                .exchangeToMono(response -> response.bodyToMono(String.class)
+                        .doOnNext(this::noteRefusal)
+                        .thenReturn(response.statusCode()))
                 .timeout(LONGEST_ANSWER)
                 .doOnNext(status -> answers.computeIfAbsent(status.value(), any -> new LongAdder())
                         .increment())
@@ -44,6 +53,18 @@ final class BuyerLoad {
                 .single()
                 .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, BEFORE_NEXT_TRY))
                 .then();
+    }
+
+    private void noteRefusal(String body) {
+        Matcher problem = REFUSAL.matcher(body);
+        if (problem.find()) {
+            refusals.add(problem.group());
+        }
+    }
+
+    /** Returns the problem type of each sale that had lost its lock, and so could not write. */
+    List<String> refusals() {
+        return List.copyOf(refusals);
     }
 
     private boolean isFinal(HttpStatusCode status) {

@@ -146,6 +146,7 @@ final class WebDemo implements Callable<Integer> {
         out.printf(
                 "%d buyers, %d units: %d bought, %d found it sold out, %d units are left.%nResponses by status: %s%n",
                 BUYERS, UNITS, load.bought(), load.soldOut(), left, load.answers());
+        out.printf("Sales that had lost their lock, and whose write was refused: %s%n", load.refusals());
         // A purchase with a lost response is not counted, so fewer than UNITS may be confirmed.
         boolean exact = left == 0 && load.bought() <= UNITS && load.bought() + load.soldOut() == BUYERS;
         out.println(exact ? "Sold exactly." : "NOT exact.");

@@ -35,6 +35,7 @@ class WebDemoTest {
                         "is paused in the middle of a sale",
                         "200 buyers, 150 units",
                         "50 found it sold out, 0 units are left",
+                        "whose write was refused: [urn:reactive-lock:",
                         "Sold exactly.");
         assertThat(exitCode).as(text).isZero();
     }
