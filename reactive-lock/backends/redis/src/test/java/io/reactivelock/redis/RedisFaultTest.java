@@ -83,9 +83,11 @@ class RedisFaultTest implements NetworkFaultContract {
         client = RedisClient.create(RESOURCES, RedisURI.create(proxy.host(), proxy.port()));
         backend = RedisLockBackend.create(client).keyPrefix(fixture.prefix);
         backend.connect().block(PATIENCE);
-        Holder warm = holder();
-        get(backend.tryAcquire(command("warm", warm)));
-        get(backend.release("warm", warm));
+        // The second attempt loads the script for free locks. A fault could swallow the server's request for its text.
+        for (Holder warm : List.of(holder(), holder())) {
+            get(backend.tryAcquire(command("warm", warm)));
+            get(backend.release("warm", warm));
+        }
     }
 
     @AfterEach
