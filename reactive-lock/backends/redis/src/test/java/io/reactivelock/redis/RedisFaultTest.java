@@ -191,7 +191,8 @@ class RedisFaultTest implements NetworkFaultContract {
                                     .thenReturn(i);
                         },
                         64)
-                .blockLast(Duration.ofMinutes(2));
+                .timeout(PATIENCE)
+                .blockLast();
 
         assertThat(fixture.held()).isEmpty();
         assertThat(fixture.keys(fixture.prefix + ":*")).isNotEmpty();
