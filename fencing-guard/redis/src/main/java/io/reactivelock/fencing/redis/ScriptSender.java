@@ -15,8 +15,11 @@ import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.netty.buffer.ByteBuf;
+import java.io.IOException;
 import java.lang.reflect.Field;
+import java.time.Duration;
 import reactor.core.publisher.Flux;
+import reactor.util.retry.Retry;
 
 /**
  * Sends scripts that write. After a reconnect, Lettuce writes every unanswered command again, so a script could run
@@ -25,6 +28,8 @@ import reactor.core.publisher.Flux;
 final class ScriptSender extends BaseRedisCommandBuilder<String, String> {
     /** Takes the place of a script that must not run again, because Lettuce needs a reply for each command. */
     private static final String SUBSTITUTE = "return redis.error_reply('NOTREPEATED the script was not sent again')";
+
+    private static final Duration RECONNECT_PAUSE = Duration.ofMillis(100);
 
     private final AbstractRedisReactiveCommands<String, String> commands;
 
@@ -67,6 +72,14 @@ final class ScriptSender extends BaseRedisCommandBuilder<String, String> {
      * @param repeatable false if a second run of the script could have a second effect
      */
     <T> Flux<T> eval(String script, boolean repeatable, ScriptOutputType type, String[] keys, String[] values) {
+        long pauses = commands.getConnection().getTimeout().dividedBy(RECONNECT_PAUSE);
+        return this.<T>send(script, repeatable, type, keys, values)
+                .retryWhen(Retry.fixedDelay(pauses, RECONNECT_PAUSE)
+                        .filter(Unsent.class::isInstance)
+                        .onRetryExhaustedThrow((retry, last) -> last.failure()));
+    }
+
+    private <T> Flux<T> send(String script, boolean repeatable, ScriptOutputType type, String[] keys, String[] values) {
         return Flux.defer(() -> {
             CommandArgs<String, String> args = new CommandArgs<>(codec)
                     .add(script.getBytes(commands.getConnection().getOptions().getScriptCharset()))
@@ -74,8 +87,22 @@ final class ScriptSender extends BaseRedisCommandBuilder<String, String> {
                     .addKeys(keys)
                     .addValues(values);
             Eval<T> eval = new Eval<>(newScriptOutput(codec, type), args, repeatable);
-            return commands.createFlux(() -> eval).onErrorMap(e -> eval.lostReply, ScriptSender::unknown);
+            return commands.createFlux(() -> eval)
+                    .onErrorMap(e -> eval.lostReply, ScriptSender::unknown)
+                    .onErrorMap(e -> e instanceof IOException && !eval.unanswered, Unsent::new);
         });
+    }
+
+    /**
+     * Lettuce buffers commands while it reconnects. But once a load balancer has reset such an attempt, it fails them
+     * with that old error until it is connected. The script then waits here, as long as the buffer would. (A13)
+     */
+    private static final class Unsent extends RedisException {
+        private static final long serialVersionUID = 1;
+
+        Unsent(Throwable cause) {
+            super("not connected: " + cause.getMessage(), cause);
+        }
     }
 
     private static final class Eval<T> extends Command<String, String, T> {

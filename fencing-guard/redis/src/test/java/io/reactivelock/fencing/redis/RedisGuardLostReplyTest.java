@@ -1,5 +1,9 @@
 package io.reactivelock.fencing.redis;
 
+import static io.reactivelock.fencing.RecordGuardContract.PATIENCE;
+import static io.reactivelock.fencing.RecordGuardContract.token;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScriptOutputType;
@@ -10,11 +14,14 @@ import io.reactivelock.fencing.RecordGuardLostReplyContract;
 import io.reactivelock.fencing.RecordGuardRestartContract;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.Refusal;
+import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGuardRestartContract {
@@ -39,6 +46,22 @@ class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGua
         client.shutdown(Duration.ofMillis(1), Duration.ofSeconds(5));
         proxy.close();
         server.close();
+    }
+
+    @Test
+    @DisplayName("A13: a write succeeds after a load balancer has reset the attempts to reconnect")
+    void writesAfterResetReconnects() {
+        FencingToken token = token(7);
+        guard.advance("a", token).block(PATIENCE);
+        proxy.refuse();
+        long accepted = proxy.accepted();
+        proxy.cut(Cut.RESET);
+        proxy.whenAccepted(accepted + 5).block(PATIENCE);
+        proxy.heal();
+
+        increment("a", token).block(PATIENCE);
+
+        assertThat(count("a").block(PATIENCE)).isOne();
     }
 
     @Override
