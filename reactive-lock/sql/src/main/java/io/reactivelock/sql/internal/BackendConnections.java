@@ -27,7 +27,7 @@ public abstract class BackendConnections {
         this.timeouts = new ReplyTimeouts(replyTimeout);
         this.lender = new ConnectionLender(pool, timeouts, timeouts);
         this.bypass = new ConnectionLender(PooledConnections.bare(direct), interrupts, timeouts);
-        this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::interrupt);
+        this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::interruptInTurn);
     }
 
     /** Converts any failure of a call to the backend's exception. */
@@ -48,7 +48,7 @@ public abstract class BackendConnections {
 
     /** Repeats a call whose connection has died, as an idle one can without notice. All calls are idempotent. (A13) */
     public final <T> Mono<List<T>> onPool(BackendCall<T> call) {
-        Mono<List<T>> attempt = lender.lendWithDeadline(borrowed -> on(borrowed, call), this::interrupt);
+        Mono<List<T>> attempt = lender.lendWithDeadline(borrowed -> on(borrowed, call), this::interruptInTurn);
         return translated(call.what(), Mono.defer(() -> {
             long start = timeouts.now();
             return attempt.onErrorResume(this::isLost, lost -> again(attempt, lost, start));
@@ -76,12 +76,20 @@ public abstract class BackendConnections {
         });
     }
 
-    /** Sends a call on a new connection, because all others may be blocked. At most one of these is open. */
+    /**
+     * Ends when the interrupt has had its time. The closed connection keeps its place in the pool until then, so calls
+     * cannot abandon sessions faster than a slow server ends them.
+     */
+    private Mono<Void> interruptInTurn(Connection closed) {
+        return turns.take(Lender.briefly(Mono.defer(() -> interrupt(closed))));
+    }
+
+    /** Sends a call on a new connection, because all others may be blocked. */
     protected final Mono<Void> beside(BackendCall<?> call) {
         return interrupts
-                .limit(turns.take(bypass.lendWithDeadline(
+                .limit(bypass.lendWithDeadline(
                         borrowed -> call.on(borrowed.connection()).onErrorComplete(e -> borrowed.isCancelled()),
-                        silent -> Mono.empty())))
+                        silent -> Mono.empty()))
                 .then();
     }
 

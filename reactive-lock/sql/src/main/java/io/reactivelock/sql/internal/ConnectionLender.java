@@ -25,13 +25,13 @@ final class ConnectionLender extends Lender<BorrowedConnection> {
      * Lends a connection with one deadline for the wait and the work together. Work that misses the deadline loses its
      * connection, and the call fails with a {@code TimeoutException}.
      *
-     * @param interrupt ends the statement of that connection on the server
+     * @param interrupt ends the statement of that connection on the server; must not fail
      */
     <T> Mono<T> lendWithDeadline(
             Function<BorrowedConnection, Mono<T>> work, Function<Connection, Mono<Void>> interrupt) {
         return lend(
                 work,
                 silent -> PooledConnections.abort(silent.connection(), replies)
-                        .then(briefly(Mono.defer(() -> interrupt.apply(silent.connection())))));
+                        .then(Mono.defer(() -> interrupt.apply(silent.connection()))));
     }
 }

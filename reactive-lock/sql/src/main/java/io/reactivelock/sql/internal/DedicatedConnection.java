@@ -65,7 +65,7 @@ public final class DedicatedConnection {
 
     private <T> Mono<T> abandon(Connection closed, Throwable error) {
         if (error instanceof TimeoutException) {
-            Lender.briefly(Mono.defer(() -> interrupt.apply(closed))).subscribe();
+            interrupt.apply(closed).subscribe();
         }
         return Mono.error(error);
     }

@@ -161,6 +161,26 @@ class ConnectionLenderTest {
         assertThat(returned.currentSubscriberCount()).isOne();
     }
 
+    @Test
+    @DisplayName("G12: while interrupts are slow, abandoned connections make room one after another")
+    void abandonsAtThePaceOfTheInterrupts() {
+        grant.tryEmitValue(pooled);
+        BackendConnections connections = new SlowInterrupts(new Factory(grant.asMono()));
+        for (int i = 0; i < 3; i++) {
+            connections
+                    .onPool(new Call(reply.asMono().map(List::of)))
+                    .onErrorComplete(TimeoutException.class)
+                    .subscribe();
+        }
+        time.advanceTimeBy(LIMIT);
+        reply.tryEmitValue("late rows");
+
+        for (int step = 0; step <= 3; step++) {
+            assertThat(events).filteredOn("returned"::equals).hasSize(step);
+            time.advanceTimeBy(Duration.ofMillis(500));
+        }
+    }
+
     private Connection unpooled(Runnable close) {
         return (Connection) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
@@ -175,6 +195,49 @@ class ConnectionLenderTest {
                 (proxy, method, arguments) -> method.getName().equals("unwrap")
                         ? driver
                         : returned.asMono().doFirst(() -> events.add("returned")));
+    }
+
+    private record Call(Mono<List<String>> rows) implements BackendCall<String> {
+        @Override
+        public String what() {
+            return NO_LOCK;
+        }
+
+        @Override
+        public Mono<List<String>> on(Connection connection) {
+            return rows;
+        }
+
+        @Override
+        public Mono<List<String>> on(BorrowedConnection borrowed) {
+            return rows;
+        }
+    }
+
+    private static final class SlowInterrupts extends BackendConnections {
+        SlowInterrupts(ConnectionFactory pool) {
+            super(pool, pool, LIMIT);
+        }
+
+        @Override
+        protected Throwable translate(String what, Throwable error) {
+            return error;
+        }
+
+        @Override
+        protected boolean isUnusable(Throwable error) {
+            return true;
+        }
+
+        @Override
+        protected boolean isLost(Throwable error) {
+            return false;
+        }
+
+        @Override
+        protected Mono<Void> interrupt(Connection closed) {
+            return Mono.never();
+        }
     }
 
     private record Factory(Mono<Connection> create) implements ConnectionFactory {
