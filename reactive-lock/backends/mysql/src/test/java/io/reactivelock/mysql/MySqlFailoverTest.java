@@ -1,6 +1,7 @@
 package io.reactivelock.mysql;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.LEASE;
 import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
 import static io.reactivelock.mysql.MySqlFixture.await;
@@ -57,6 +58,8 @@ class MySqlFailoverTest implements MovedEndpointContract {
                 get(backend.release("known", gone));
             }
             fixture.tryAcquire("held", holder);
+            // A listener without a waiter sends nothing, so it would not notice the change.
+            get(root.enqueue(command("held", holder()), CHECK));
             String rows = "SELECT CONCAT_WS(' ', HEX(name), token, held_until) FROM reactive_lock ORDER BY name";
             List<String> before = fixture.database.execute(rows);
 
