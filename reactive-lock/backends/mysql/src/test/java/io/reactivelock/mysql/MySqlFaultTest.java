@@ -149,6 +149,9 @@ class MySqlFaultTest implements NetworkFaultContract {
     @Test
     @DisplayName("F6: signals end with an error when their connection ends, and begin again with a recheck")
     void signalsCut() {
+        // A listener without a waiter sends nothing, so it would not notice the cut.
+        get(fixture.backend.tryAcquire(command("awaited", holder())));
+        get(backend.enqueue(command("awaited", holder()), CHECK));
         for (Cut cut : Cut.values()) {
             StepVerifier.create(backend.signals())
                     .expectNext(new WaitSignal.Recheck())
