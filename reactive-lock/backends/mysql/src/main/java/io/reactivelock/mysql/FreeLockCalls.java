@@ -76,8 +76,14 @@ final class FreeLockCalls {
         return new MySqlCall<Long>(
                         command.name(),
                         false,
-                        connection -> MySqlCall.read(take(connection, command, client, hasRow), row -> number(row, 0)))
+                        connection -> MySqlCall.read(take(connection, command, client, hasRow), row -> number(row, 0))
+                                .map(FreeLockCalls::lastRun))
                 .emptyOn(FreeLockCalls::isMiss);
+    }
+
+    /** Galera repeats a statement that has lost against another node, and the reply keeps the row of each run. */
+    private static List<Long> lastRun(List<Long> rows) {
+        return rows.subList(Math.max(0, rows.size() - 1), rows.size());
     }
 
     private static boolean isMiss(Throwable error) {

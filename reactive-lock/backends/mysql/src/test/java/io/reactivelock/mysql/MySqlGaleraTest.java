@@ -1,10 +1,15 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.untilAnswered;
 import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
+import static io.reactivelock.mysql.MySqlFixture.command;
+import static io.reactivelock.mysql.MySqlFixture.get;
+import static io.reactivelock.mysql.MySqlFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.testservers.GaleraCluster;
 import io.reactivelock.testservers.MySqlExtension;
 import java.time.Duration;
@@ -50,6 +55,27 @@ class MySqlGaleraTest {
                 assertThat(counter[0]).isEqualTo(80);
                 assertThat(tokens).isSorted().doesNotHaveDuplicates();
                 Flux.fromIterable(clients).flatMap(LockClient::close).blockLast(PATIENCE);
+            }
+        }
+    }
+
+    @Test
+    @DisplayName("D1: of two nodes that race for a free lock, only one grants it")
+    void grantsAFreeLockOnce() {
+        try (GaleraCluster cluster = GaleraCluster.start();
+                MySqlFixture fixture = new MySqlFixture(cluster.nodes().get(0))) {
+            cluster.awaitReplication();
+            List<MySqlLockBackend> backends = cluster.nodes().stream()
+                    .map(node -> fixture.backendOn(fixture.database.at(node.host(), node.port())))
+                    .toList();
+
+            for (int race = 0; race < 200; race++) {
+                String name = "n" + race;
+                Flux<AttemptResult> results = Flux.fromIterable(backends)
+                        .flatMap(backend -> untilAnswered(backend.tryAcquire(command(name, holder()))));
+
+                assertThat(get(results.ofType(AttemptResult.Granted.class).count()))
+                        .isOne();
             }
         }
     }
