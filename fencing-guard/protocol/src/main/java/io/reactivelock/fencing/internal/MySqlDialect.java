@@ -10,12 +10,16 @@ import io.reactivelock.sql.internal.MySqlAddress;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.Turns;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /** The errors and the transactions of MySQL and MariaDB. A connection goes back with its own settings, or is closed. */
 final class MySqlDialect implements Dialect {
+    private static final String BLOCKED = "SELECT 1 FROM information_schema.processlist"
+            + " WHERE state LIKE 'Waiting for %' AND INSTR(info, 'fencing_guard') > 0 AND id = ";
+
     /** Fails in auto-commit, where a savepoint ends with its statement. */
     private static final List<String> PROBE =
             List.of("SAVEPOINT fencing_guard_probe", "RELEASE SAVEPOINT fencing_guard_probe");
@@ -43,10 +47,27 @@ final class MySqlDialect implements Dialect {
     @Override
     public Mono<Void> interrupt(Link<?> link, boolean isLast) {
         link.markUnusable(); // the server replies before the kill has its effect
-        return Mono.justOrEmpty(link.address())
-                .map(address -> address.kill(isLast ? "CONNECTION" : "QUERY"))
-                .flatMap(kill -> interrupts.take(
-                        link.beside().lend(second -> second.send(kill).onErrorComplete(e -> second.isCancelled()))))
+        return link.address()
+                .map(address -> beside(link, second -> second.send(address.kill(isLast ? "CONNECTION" : "QUERY"))))
+                .orElseGet(() -> isLast && link.session().greetedId() < 0 ? killIfBlocked(link) : Mono.empty());
+    }
+
+    /**
+     * Without the server's greeting, a proxy cannot be ruled out. So the session is killed only if it is stuck in a
+     * statement of the guard, as during a backup. (G12)
+     */
+    private Mono<Void> killIfBlocked(Link<?> link) {
+        return Mono.justOrEmpty(MySqlSessions.firstAddress(link.session().identity()))
+                .flatMap(address -> beside(
+                        link,
+                        second -> second.send(BLOCKED + address.session())
+                                .filter(blocked -> !blocked.rows().isEmpty())
+                                .flatMap(blocked -> second.send(address.kill("CONNECTION")))));
+    }
+
+    private Mono<Void> beside(Link<?> link, Function<Link<?>, Mono<Reply>> request) {
+        return interrupts
+                .take(link.beside().lend(second -> request.apply(second).onErrorComplete(e -> second.isCancelled())))
                 .then();
     }
 

@@ -86,8 +86,11 @@ public final class MySqlSessions {
      * @param greetedId the session id in the greeting of the connection
      */
     public static Optional<MySqlAddress> directAddress(Object session, long greetedId) {
-        return Optional.ofNullable(KNOWN.get(session))
-                .map(Settings::address)
-                .filter(address -> address.session() == greetedId);
+        return firstAddress(session).filter(address -> address.session() == greetedId);
+    }
+
+    /** Returns the address that a session had at its first use. A proxy may have given it to another client since. */
+    public static Optional<MySqlAddress> firstAddress(Object session) {
+        return Optional.ofNullable(KNOWN.get(session)).map(Settings::address);
     }
 }
