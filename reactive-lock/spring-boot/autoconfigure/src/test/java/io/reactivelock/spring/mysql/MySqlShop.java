@@ -30,6 +30,7 @@ class MySqlShop {
                         "spring.r2dbc.pool.initial-size=1",
                         "spring.r2dbc.pool.max-acquire-time=2m",
                         "reactive-lock.mysql.reply-timeout=2m",
+                        "reactive-lock.mysql.claim-time=1m",
                         "reactive-lock.defaults.lease-time=10m",
                         "reactive-lock.defaults.wait-time=2m")
                 .properties(properties)
