@@ -164,6 +164,7 @@ public final class MongoReplicaSet implements AutoCloseable {
                         PATIENCE);
         Member first = members.get(0);
         first.await("led by a primary", first::becomesPrimary);
+        first.await("writable", () -> first.is("isWritablePrimary"));
         // a member can neither follow a primary nor be elected before its initial sync is complete
         members.stream().skip(1).forEach(other -> other.await("in sync", () -> other.is("secondary")));
     }
