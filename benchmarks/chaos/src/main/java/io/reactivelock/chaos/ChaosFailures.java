@@ -22,6 +22,11 @@ final class ChaosFailures {
 
     /** Whether faults of servers and networks explain it. */
     static boolean isExpected(Throwable failure) {
+        // usingWhen wraps the failure of a connection's return
+        Throwable cause = failure.getCause();
+        if (failure.getClass() == RuntimeException.class && cause != null) {
+            return isExpected(cause);
+        }
         return failure instanceof LockException
                 || failure instanceof FencingException
                 || failure instanceof R2dbcException
