@@ -201,7 +201,9 @@ public final class LeasedTransaction<C> {
         return link.limit(quiet())
                 .then(Mono.defer(() -> link.limit(statements.rollBack(ofDriver))))
                 .doOnSuccess(rolledBack -> hasBegun = false)
-                .doOnError(e -> link.markUnusable());
+                .doOnError(e -> link.markUnusable())
+                // The server has rolled back with the session, and Spring would report this error instead of the cause.
+                .onErrorComplete(chain.guard().transactions().dialect()::isLost);
     }
 
     public boolean isUnusable() {

@@ -349,6 +349,21 @@ abstract class ByDefaultContract {
         assertThat(stored()).isZero();
     }
 
+    @Test
+    void aTransactionWithALostSessionReportsTheErrorOfItsWork() {
+        boolean isPostgres =
+                client.getConnectionFactory().getMetadata().getName().equals("PostgreSQL");
+        Mono<Void> kill = client.sql(
+                        isPostgres ? "SELECT pg_terminate_backend(pg_backend_pid())" : "KILL CONNECTION_ID()")
+                .then();
+        RuntimeException cause = new IllegalStateException("the work failed");
+        Supplier<Mono<?>> work = () -> book().then(kill.onErrorComplete()).then(Mono.error(cause));
+
+        assertThatThrownBy(() -> bank.inTransaction(account, work).block(PATIENCE))
+                .isSameAs(cause);
+        assertThat(stored()).isZero();
+    }
+
     /** Another process advances the fence, while the subscriber still believes in its lease. */
     private Mono<Void> overtake(String name) {
         return Mono.deferContextual(context -> {
