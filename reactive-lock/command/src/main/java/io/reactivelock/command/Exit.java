@@ -17,6 +17,10 @@ final class Exit {
 
     static final int BUSY = 75;
     static final int LOST = 76;
+
+    /** The program succeeded, but processes that outlived it were ended. */
+    static final int CUT = 77;
+
     static final int TIMED_OUT = 124;
 
     /** The number of the signal is added. */

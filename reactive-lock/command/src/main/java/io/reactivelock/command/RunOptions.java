@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tryOnce whether a held lock ends the command at once
  * @param waitsForever whether the request is repeated after its wait time
+ * @param endsLeftovers whether the program's exit ends its other processes
  * @param grace the time between TERM and KILL
  * @param max the longest time of the program, or null
  */
@@ -23,6 +24,7 @@ record RunOptions(
         boolean tryOnce,
         boolean waitsForever,
         boolean leader,
+        boolean endsLeftovers,
         int busyCode,
         Duration grace,
         @Nullable Duration max) {
@@ -47,8 +49,11 @@ record RunOptions(
             Option.valued("--permits", "N/LIMIT", "takes N of LIMIT permits instead of the lock");
     private static final Option LEADER =
             Option.flag("--leader", "after a loss, waits for the lock and starts the program again");
+    private static final Option END_LEFTOVERS =
+            Option.flag("--end-leftovers", "ends the processes that outlive the program, such as daemons");
 
-    static final List<Option> ALL = List.of(NO_WAIT, WAIT, BUSY_CODE, LEASE, GRACE, KEEP, MAX, PERMITS, LEADER);
+    static final List<Option> ALL =
+            List.of(NO_WAIT, WAIT, BUSY_CODE, LEASE, GRACE, KEEP, MAX, PERMITS, LEADER, END_LEFTOVERS);
 
     private static final Duration DEFAULT_LEASE = Duration.ofSeconds(15);
     private static final Duration SHORTEST_LEASE = Duration.ofSeconds(2);
@@ -81,6 +86,7 @@ record RunOptions(
                 tryOnce,
                 !tryOnce && wait.isEmpty(),
                 arguments.has(LEADER),
+                arguments.has(END_LEFTOVERS),
                 arguments.number(BUSY_CODE, 0, 255).orElse(Exit.BUSY),
                 grace,
                 arguments.duration(MAX).orElse(null));

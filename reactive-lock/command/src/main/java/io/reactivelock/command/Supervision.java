@@ -4,6 +4,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Each renewal moves the deadline. This thread sends both signals. The {@link Watchdog} has the same deadline, and
- * sends KILL if this JVM is stopped or dead. The program's exit, {@code --max} and a reported loss lead to the same two
- * signals, only earlier.
+ * sends KILL if this JVM is stopped or dead. {@code --max} and a reported loss lead to the same two signals, only
+ * earlier. Processes that outlive the program finish under the lease, as they do under flock.
  */
 final class Supervision {
     /**
-     * @param code the program's exit code
+     * @param code the program's exit code, or {@link Exit#CUT} in place of a success whose processes were ended
      * @param loss why the lease cannot be trusted, or null
      * @param askedToEnd whether the program got a TERM or INT from outside
      */
@@ -29,6 +30,8 @@ final class Supervision {
 
     private static final Duration TICK = Duration.ofMillis(100);
     private static final Duration ENDING_TICK = Duration.ofMillis(25);
+    private static final Duration LONGEST_SEARCH_PAUSE = Duration.ofSeconds(1);
+    private static final Duration SILENT_WAIT = Duration.ofSeconds(5);
     private static final Duration WATCHDOG_REPLY_TIME = Duration.ofSeconds(30);
     private static final long DEADLINE_TOLERANCE_NANOS = 100_000_000;
     private static final int KILLS_BEFORE_WARNING = 10;
@@ -47,6 +50,8 @@ final class Supervision {
     private @Nullable String loss;
     private boolean timedOut;
     private boolean askedToEnd;
+    private boolean cut;
+    private long started;
     private long deadline = System.nanoTime();
     private long watchdogDeadline = deadline;
 
@@ -106,28 +111,70 @@ final class Supervision {
                     killWithoutWatchdog(program);
                 }
             }
-            return program.onExit().join().exitValue();
+            int code = program.onExit().join().exitValue();
+            return cut && code == Exit.OK ? Exit.CUT : code;
         }
     }
 
-    /** Returns when the program has exited, or must be ended. */
+    /** Returns when the program and its processes have exited, or must be ended. */
     private void watch(Process program, Watchdog watchdog) throws IOException {
         if (!mayRun(watchdog)) {
             watchdog.killAll();
             return;
         }
         watchdog.resume();
-        long started = System.nanoTime();
-        Duration max = options.max();
-        while (program.isAlive() && mayRun(watchdog)) {
-            if (max != null && System.nanoTime() - started >= max.toNanos()) {
-                timedOut = true;
-                terminal.say("the program has run for " + RunOptions.text(max) + "; ending it");
-                return;
-            }
+        started = System.nanoTime();
+        while (program.isAlive() && mayRun(watchdog) && hasTime()) {
             passSignalsOn(program, watchdog);
             inbox.pause(TICK);
         }
+        if (loss == null && !timedOut && !options.endsLeftovers()) {
+            awaitLeftovers(program, watchdog);
+        }
+    }
+
+    /** Returns after two empty searches in a row, because one search can miss a process that forks and exits. */
+    private void awaitLeftovers(Process program, Watchdog watchdog) throws IOException {
+        long exited = System.nanoTime();
+        long nextSearch = exited;
+        boolean announced = false;
+        for (int emptySearches = 0; emptySearches < 2; ) {
+            Duration waited = Duration.ofNanos(System.nanoTime() - exited);
+            if (System.nanoTime() - nextSearch >= 0) {
+                List<String> pids = watchdog.leftovers();
+                if (pids.isEmpty()) {
+                    emptySearches++;
+                    continue;
+                }
+                emptySearches = 0;
+                // A search reads the files of all processes of the machine, so a long wait searches rarely.
+                nextSearch = System.nanoTime() + Math.min(waited.toNanos() / 4, LONGEST_SEARCH_PAUSE.toNanos());
+                if (!announced && waited.compareTo(SILENT_WAIT) >= 0) {
+                    announced = true;
+                    terminal.say("the program has exited; keeping the lock for its processes "
+                            + String.join(", ", pids) + "; --end-leftovers would end them");
+                }
+            }
+            passSignalsOn(program, watchdog);
+            if (!mayRun(watchdog) || !hasTime() || !mayLinger(program.exitValue(), waited)) {
+                return;
+            }
+            inbox.pause(ENDING_TICK);
+        }
+    }
+
+    /** The workers of a dead service must not keep its standby waiting, and a request to end covers all processes. */
+    private boolean mayLinger(int code, Duration waited) {
+        return !(askedToEnd || options.leader()) || (code == Exit.OK && waited.compareTo(options.grace()) < 0);
+    }
+
+    private boolean hasTime() {
+        Duration max = options.max();
+        if (max != null && System.nanoTime() - started >= max.toNanos()) {
+            timedOut = true;
+            terminal.say("the program has run for " + RunOptions.text(max) + "; ending it");
+        }
+        return !timedOut;
     }
 
     private boolean mayRun(Watchdog watchdog) throws IOException {
@@ -143,6 +190,9 @@ final class Supervision {
         int left = watchdog.signalAll("TERM");
         if (left > 0 && loss != null) {
             terminal.say("lock '" + lease.name() + "' is not safe any more; ending the program");
+        } else if (left > 0 && !timedOut && !options.endsLeftovers()) {
+            cut = true;
+            terminal.say("ending " + left + " of the program's processes, which outlived it; their work is incomplete");
         }
         // The watchdog's timer learns the processes that were just found, and reports whether it has fired.
         arm(watchdog);

@@ -11,6 +11,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
@@ -98,6 +99,14 @@ final class Watchdog implements AutoCloseable {
     /** Signals the program and its descendants, and returns their number. The signal {@code 0} only counts. */
     int signalAll(String signal) throws IOException {
         return Integer.parseInt(ask("signal-all " + signal));
+    }
+
+    /** Returns the pids of the processes that outlive the program. Call it only after the program's exit. */
+    List<String> leftovers() throws IOException {
+        return Arrays.stream(ask("leftovers").split(" ", -1))
+                .filter(process -> !process.isEmpty())
+                .map(process -> process.substring(0, process.indexOf(':')))
+                .toList();
     }
 
     void killAll() throws IOException {

@@ -89,6 +89,12 @@ kill_all() {
   kill_stopped
 }
 
+# The pid of the exited program is free for another process once its group and its session are empty.
+forget_program() {
+  [ -z "$program" ] || kill -0 -- "-$program" ||
+    table | awk -v program="$program" '$3 == program { used = 1 } END { exit NR && !used }' || program=
+}
+
 count() {
   set -- $known
   echo $#
@@ -154,6 +160,7 @@ while read -r request value; do
     resume) resume; echo ok ;;
     signal) kill -s "$value" "$program"; echo ok ;;
     signal-all) scan && { signal_known "$value"; count; } || echo failed ;;
+    leftovers) scan && { [ -z "$known" ] || forget_program; echo "$known"; } || echo failed ;;
     kill-all) kill_all; echo ok ;;
     done) finish ;;
   esac

@@ -167,11 +167,57 @@ class RunTest {
         assertThat(scene.isHeld()).isFalse();
     }
 
+    /** Starts a program that exits with 0 at once. Its child runs until the file "stop" exists. */
+    private Call leaveChild(String... options) {
+        String child = "while kill -0 $0 2>/dev/null; do sleep 0.05; done; " + OBEDIENT + "; echo whole >result";
+        Call call = Call.run(scene.run("setsid sh -c '" + child + "' $$ &", options));
+        scene.awaitStart();
+        return call;
+    }
+
     @Test
-    @DisplayName("O8: ends the processes that the program left behind, before it releases the lock")
+    @DisplayName("O8: keeps the lock until the processes that outlive the program have finished, and names them")
+    void awaitsLeftovers() throws IOException {
+        Call call = leaveChild("--lease", "1h");
+        CompletableFuture<List<String>> survivors = scene.survivorsAtNextGrant();
+        Scene.await("the message", () -> call.err().contains("keeping the lock for its processes"));
+
+        scene.stop();
+
+        assertThat(survivors.join()).isEmpty();
+        assertThat(call.code()).isZero();
+        assertThat(call.err()).contains(scene.lines("pids").get(0)).hasLineCount(1);
+        assertThat(scene.lines("result")).containsExactly("whole");
+    }
+
+    @Test
+    @DisplayName("returns 77 in place of a success, if TERM ends processes that outlived the program")
+    void reportsCut() {
+        Call call = leaveChild("--grace", "100ms");
+
+        call.inbox.deliver(new Inbox.Signal("TERM", 15));
+
+        assertThat(call.code()).isEqualTo(77);
+        assertThat(call.err()).contains("their work is incomplete");
+        assertThat(scene.survivors()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--max 1s, 0, 124", "--leader --grace 100ms, 0, 77", "--leader, 3, 3"})
+    @DisplayName("reports the end of processes that outlive the program, at --max and for a leader")
+    void limitsLeftovers(String options, int exit, int code) {
+        Call call = Call.run(scene.run("sleep 300 & echo $! >>pids; exit " + exit, options.split(" ")));
+
+        assertThat(call.code()).isEqualTo(code);
+        assertThat(call.err()).contains("ending");
+        assertThat(scene.survivors()).isEmpty();
+    }
+
+    @Test
+    @DisplayName("O8: with --end-leftovers, ends the processes that outlive the program before it releases the lock")
     void endsLeftovers() throws IOException {
         String script = STUBBORN.replace("env -i ", "").replace("; wait", "; " + OBEDIENT);
-        Call call = Call.run(scene.run(script, "--grace", "200ms"));
+        Call call = Call.run(scene.run(script, "--grace", "200ms", "--end-leftovers"));
         scene.awaitStart();
         CompletableFuture<List<String>> survivors = scene.survivorsAtNextGrant();
 
