@@ -35,6 +35,7 @@ public final class Attempt {
     /**
      * @param caller the owner of the key, or null for the scope that all anonymous callers share
      * @param target the path and the query, as the client sent them
+     * @throws Problem if the caller is blank, because all such callers would get each other's responses
      */
     public Attempt(
             IdempotencyOptions options,
@@ -43,6 +44,9 @@ public final class Attempt {
             String method,
             String target,
             byte[] body) {
+        if (caller != null && caller.isBlank()) {
+            throw Problem.internal("The caller of a request with an Idempotency-Key must have a name.");
+        }
         this.options = options;
         this.operation = Digests.operation(caller, key);
         this.fingerprint = Digests.fingerprint(method, target, body);

@@ -70,12 +70,18 @@ class AttemptTest {
         assertThat(List.of(
                         operation("ab", "c"),
                         operation("a", "bc"),
-                        operation("", "abc"),
                         operation(null, "abc"),
                         operation("null", "abc"),
                         operation("?", "abc"),
                         operation("\ud83d", "abc")))
                 .doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @DisplayName("R4: a blank caller is refused")
+    @ValueSource(strings = {"", " \t"})
+    void refusesABlankCaller(String caller) {
+        assertThat(catchThrowable(() -> operation(caller, "key"))).hasMessageContaining("must have a name");
     }
 
     @Test

@@ -122,6 +122,7 @@ class HandlerTest extends ServedShop {
                         .isReplayed())
                 .containsExactly(false, true);
         await(customer.send(POST, "/user", "", KEY, "k")).assertProblem(500, "no subject");
+        await(customer.send(POST, "/user", "", KEY, "k", "User", "")).assertProblem(500, "must have a name");
         assertThat(payments()).isEqualTo(3);
     }
 

@@ -14,7 +14,7 @@ public interface IdempotencyCaller {
      * Names the caller, before the transaction begins. An error fails the request, and the handler does not run.
      *
      * @param exchange the request; its body must stay unread
-     * @return the name, or empty for the one scope that all anonymous callers share
+     * @return the name, which must not be blank, or empty for the one scope that all anonymous callers share
      */
     Mono<String> of(ServerWebExchange exchange);
 }

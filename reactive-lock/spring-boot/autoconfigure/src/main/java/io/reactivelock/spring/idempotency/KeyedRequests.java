@@ -11,11 +11,9 @@ import io.reactivelock.idempotency.internal.Problem;
 import io.reactivelock.idempotency.internal.Response;
 import io.reactivelock.idempotency.internal.Storage;
 import java.net.URI;
-import java.security.Principal;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.http.HttpHeaders;
@@ -32,7 +30,6 @@ import reactor.util.Loggers;
 /** The handling of selected requests, and the deletion of their keys. Loaded only if the application selects any. */
 final class KeyedRequests {
     private static final Logger LOG = Loggers.getLogger(KeyedRequests.class);
-    private static final Pattern OBJECT_IDENTITY = Pattern.compile("[\\w$.]+\\.[A-Z][\\w$]*@[0-9a-f]{5,8}");
 
     private final Setup setup;
     private final IdempotencyOptions options;
@@ -58,18 +55,7 @@ final class KeyedRequests {
                 .maxWait(options.maxWait())
                 .maxResult(Storage.maxResult(options));
         this.setup = new Setup(options, pool, once, beans.getBean(ServerCodecConfigurer.class), checks ? guard : null);
-        this.caller = beans.getBeanProvider(IdempotencyCaller.class)
-                .getIfAvailable(() -> exchange -> exchange.getPrincipal().map(KeyedRequests::stableName));
-    }
-
-    /** Spring Security falls back on {@code toString()}. With a new name for each request, each retry would run. */
-    private static String stableName(Principal principal) {
-        String name = principal.getName();
-        if (OBJECT_IDENTITY.matcher(name).matches()) {
-            throw new IllegalStateException("the principal's name must be the same for each retry, but was " + name
-                    + "; give the principal a name, or define an IdempotencyCaller bean");
-        }
-        return name;
+        this.caller = beans.getBeanProvider(IdempotencyCaller.class).getIfAvailable(PrincipalCaller::new);
     }
 
     Mono<Void> handle(ServerWebExchange exchange, WebFilterChain chain) {
@@ -88,6 +74,7 @@ final class KeyedRequests {
                 .flatMap(request -> uncancelled(request, exchange).doOnNext(request::copyCookies))
                 .switchIfEmpty(
                         Mono.fromSupplier(() -> Problem.requestTooLarge(options).response()))
+                .onErrorResume(Problem.class, problem -> Mono.just(problem.response()))
                 .flatMap(response -> send(exchange.getResponse(), response))
                 .onErrorStop(); // G11
     }

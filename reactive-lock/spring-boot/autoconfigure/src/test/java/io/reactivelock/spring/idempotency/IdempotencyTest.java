@@ -302,4 +302,15 @@ class IdempotencyTest implements TransactionContract {
         assertThat(outcomes).containsExactly(TransactionSynchronization.STATUS_ROLLED_BACK);
         assertThat(order.sendUntilFree().body()).isEqualTo("paid");
     }
+
+    @Test
+    @DisplayName("R4: a principal without a name is refused, and a name that resembles an object's identity works")
+    void callers() {
+        order.handle(exchange -> Mono.just("paid"));
+        for (String name : List.of("", "anna.Berg@10442")) {
+            Till.PRINCIPALS.put(order.path, () -> name);
+            assertThat(order.send().body()).contains(name.isEmpty() ? "must have a name" : "paid");
+        }
+        assertReplay(order, 200, "paid");
+    }
 }

@@ -2,6 +2,7 @@ package io.reactivelock.spring.idempotency;
 
 import io.reactivelock.spring.Fenced;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import java.security.Principal;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +48,9 @@ class Till {
     /** The work of an earlier filter around the rest of the chain, by path. */
     static final Map<String, UnaryOperator<Mono<Void>>> AROUND = new ConcurrentHashMap<>();
 
+    /** The principals that an earlier filter sets, by path. */
+    static final Map<String, Principal> PRINCIPALS = new ConcurrentHashMap<>();
+
     static final List<String> ANNOUNCED = new CopyOnWriteArrayList<>();
 
     @Bean
@@ -72,8 +76,10 @@ class Till {
             exchange.getResponse()
                     .beforeCommit(() -> Mono.fromRunnable(
                             () -> exchange.getResponse().getHeaders().add("Late", id)));
-            return AROUND.getOrDefault(exchange.getRequest().getPath().value(), UnaryOperator.identity())
-                    .apply(chain.filter(exchange));
+            String path = exchange.getRequest().getPath().value();
+            Mono<Principal> principal = Mono.justOrEmpty(PRINCIPALS.get(path)).switchIfEmpty(exchange.getPrincipal());
+            return AROUND.getOrDefault(path, UnaryOperator.identity())
+                    .apply(chain.filter(exchange.mutate().principal(principal).build()));
         };
     }
 
