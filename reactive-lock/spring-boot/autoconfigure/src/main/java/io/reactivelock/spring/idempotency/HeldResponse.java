@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.core.io.buffer.DefaultDataBufferFactory;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.server.reactive.AbstractServerHttpResponse;
 import org.springframework.http.server.reactive.ServerHttpResponse;
@@ -22,16 +23,42 @@ import reactor.core.publisher.Mono;
  */
 final class HeldResponse extends AbstractServerHttpResponse {
     private final IdempotencyOptions options;
+    private final WatchedHeaders headers;
 
     /** Outlives the write, because an exception handler can swallow the error of a half-written body. */
     private volatile Mono<byte[]> body = Mono.just(new byte[0]);
 
     /** Starts with the status and the headers that earlier filters have set. */
     HeldResponse(ServerHttpResponse original, IdempotencyOptions options) {
-        super(DefaultDataBufferFactory.sharedInstance);
-        this.options = options;
+        this(new WatchedHeaders(), options);
         setStatusCode(original.getStatusCode());
         headers(original).forEach(header -> getHeaders().add(header.getKey(), header.getValue()));
+    }
+
+    private HeldResponse(WatchedHeaders headers, IdempotencyOptions options) {
+        super(DefaultDataBufferFactory.sharedInstance, headers);
+        this.headers = headers;
+        this.options = options;
+    }
+
+    /**
+     * Spring clears the content headers before it looks for an {@code @ExceptionHandler}. No other sign of an exception
+     * reaches a filter from all kinds of handlers, because an exception handler need not return a result.
+     */
+    @SuppressWarnings("serial") // never serialised
+    private static final class WatchedHeaders extends HttpHeaders {
+        private volatile boolean wereCleared;
+
+        @Override
+        public void clearContentHeaders() {
+            wereCleared = true;
+            super.clearContentHeaders();
+        }
+    }
+
+    /** Tells whether this is the response to an exception of the handler. */
+    boolean followsException() {
+        return headers.wereCleared;
     }
 
     static List<Map.Entry<String, String>> headers(ServerHttpResponse response) {

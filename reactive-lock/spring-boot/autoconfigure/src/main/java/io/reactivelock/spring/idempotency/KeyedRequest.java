@@ -66,7 +66,10 @@ final class KeyedRequest {
                 .map(result -> attempt.committed(result.orElse(null)))
                 .onErrorResume(failure -> {
                     Response rejection = answer;
-                    return rejection != null && rejection.status() >= 400 && isStorable && isOfWork(failure)
+                    return rejection != null
+                                    && (rejection.status() >= 400 || held.followsException())
+                                    && isStorable
+                                    && isOfWork(failure)
                             ? storeAlone(rejection)
                             : failed(attempt, failure);
                 });
@@ -118,7 +121,9 @@ final class KeyedRequest {
                     answer = response;
                     String stored = attempt.answer(response);
                     isStorable = true;
-                    return opened.prepare().thenReturn(stored);
+                    return held.followsException()
+                            ? Mono.error(new IllegalStateException("the handler has thrown an exception"))
+                            : opened.prepare().thenReturn(stored);
                 });
         Mono<RuntimeException> reason = stop.asMono()
                 .timeout(setup.options().timeLimit(), Mono.fromSupplier(() -> Problem.timeLimit(setup.options())))

@@ -114,6 +114,17 @@ interface TransactionContract {
     }
 
     @Test
+    @DisplayName("R5: an exception rolls back, and the response of its @ExceptionHandler is stored alone")
+    default void rollsBackAnAnsweredException() {
+        Order order = till().order();
+        order.handle(exchange -> order.write("debit").then(Mono.error(new Till.Declined())));
+
+        assertThat(order.send().statusCode()).isEqualTo(402);
+        assertThat(order.rows()).isEmpty();
+        assertReplay(order, 402, "declined");
+    }
+
+    @Test
     @DisplayName("a 4xx without a failure commits its writes")
     default void commitsDeliberateRejection() {
         Order order = till().order();
