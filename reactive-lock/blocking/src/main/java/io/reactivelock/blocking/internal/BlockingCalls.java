@@ -2,14 +2,15 @@ package io.reactivelock.blocking.internal;
 
 import io.reactivelock.Lease;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Signal;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
@@ -17,6 +18,9 @@ import reactor.util.Loggers;
 /**
  * The one place where an adapter for a blocking interface waits. Thread-safe. A wait holds no monitor, so a virtual
  * thread leaves its carrier. A wait has no time limit of its own: the awaited call must have one.
+ *
+ * <p>A waiting thread runs no other code. A {@code CompletableFuture} would run other tasks of a {@code ForkJoinPool}
+ * on it, and these tasks would count as owners of the thread's locks.
  */
 public final class BlockingCalls {
     private static final Logger LOG = Loggers.getLogger(BlockingCalls.class);
@@ -50,9 +54,9 @@ public final class BlockingCalls {
      */
     public static Optional<Lease> awaitLease(Mono<Lease> acquire, @Nullable Duration limit, boolean interruptible)
             throws InterruptedException {
-        CompletableFuture<Optional<Lease>> received = new CompletableFuture<>();
+        AtomicReference<@Nullable Optional<Lease>> received = new AtomicReference<>();
         Mono<Void> ended = acquire.doOnNext(lease -> {
-                    if (!received.complete(Optional.of(lease))) {
+                    if (!received.compareAndSet(null, Optional.of(lease))) {
                         releaseInBackground(lease);
                     }
                 })
@@ -71,9 +75,8 @@ public final class BlockingCalls {
         return close(received);
     }
 
-    private static Optional<Lease> close(CompletableFuture<Optional<Lease>> received) {
-        received.complete(Optional.empty());
-        return received.getNow(Optional.empty());
+    private static Optional<Lease> close(AtomicReference<@Nullable Optional<Lease>> received) {
+        return Objects.requireNonNullElse(received.getAndSet(Optional.empty()), Optional.empty());
     }
 
     /**
@@ -91,17 +94,15 @@ public final class BlockingCalls {
         }
         Waiter<T> waiter = call.subscribeWith(new Waiter<>());
         try {
-            return waiter.result.get();
-        } catch (ExecutionException e) {
-            return resultOf(waiter);
+            waiter.done.await();
         } catch (InterruptedException e) {
-            if (waiter.result.cancel(false)) {
+            if (waiter.end(Signal.error(e))) {
                 waiter.cancel();
                 throw e;
             }
             Thread.currentThread().interrupt();
-            return resultOf(waiter);
         }
+        return waiter.result();
     }
 
     /**
@@ -115,7 +116,15 @@ public final class BlockingCalls {
         // A driver may send on this thread, and an interrupted thread closes an NIO channel that it uses.
         boolean interrupted = Thread.interrupted();
         try {
-            return resultOf(call.subscribeWith(new Waiter<>()));
+            Waiter<T> waiter = call.subscribeWith(new Waiter<>());
+            while (true) {
+                try {
+                    waiter.done.await();
+                    return waiter.result();
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -132,34 +141,43 @@ public final class BlockingCalls {
         lease.release().subscribe(released -> {}, e -> LOG.warn("Could not release lock '" + lease.name() + "'", e));
     }
 
-    private static <T> Optional<T> resultOf(Waiter<T> waiter) {
-        try {
-            return waiter.result.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw Exceptions.propagate(e.getCause() == null ? e : e.getCause());
-        }
-    }
-
     /** Keeps the first signal of a call. */
     private static final class Waiter<T> extends BaseSubscriber<T> {
-        final CompletableFuture<Optional<T>> result = new CompletableFuture<>();
+        final CountDownLatch done = new CountDownLatch(1);
+        private final AtomicReference<@Nullable Signal<T>> first = new AtomicReference<>();
+
+        /** Returns whether the signal came first. */
+        boolean end(Signal<T> signal) {
+            boolean isFirst = first.compareAndSet(null, signal);
+            done.countDown();
+            return isFirst;
+        }
+
+        Optional<T> result() {
+            Signal<T> signal = Objects.requireNonNull(first.get());
+            Throwable failure = signal.getThrowable();
+            if (failure instanceof Error error) {
+                throw error;
+            }
+            if (failure != null) {
+                throw Exceptions.propagate(failure);
+            }
+            return Optional.ofNullable(signal.get());
+        }
 
         @Override
         protected void hookOnNext(T value) {
-            result.complete(Optional.of(value));
+            end(Signal.next(value));
         }
 
         @Override
         protected void hookOnComplete() {
-            result.complete(Optional.empty());
+            end(Signal.complete());
         }
 
         @Override
         protected void hookOnError(Throwable error) {
-            result.completeExceptionally(new CompletionException(error));
+            end(Signal.error(error));
         }
     }
 }
