@@ -69,6 +69,22 @@ public interface Lease {
     Mono<LeaseLoss> lost();
 
     /**
+     * Checks for a loss before a step starts, as in {@code prepare().then(lease.failIfLost()).then(work)}. The signal of
+     * {@link #lost()} alone can come too late for that, because it arrives on another thread.
+     *
+     * <p>Each subscription reads the clock, and sends no request. Completes at once if the lease is valid, and also
+     * completes if it was released. Fails with {@link LeaseLostException} when a loss is delivered. Cancelling only
+     * stops the wait for that.
+     *
+     * @return a {@code Mono} that completes unless the lease is lost
+     */
+    @CheckReturnValue
+    default Mono<Void> failIfLost() {
+        return Mono.defer(
+                () -> isValid() ? Mono.empty() : lost().flatMap(loss -> Mono.error(new LeaseLostException(loss))));
+    }
+
+    /**
      * Replaces the {@link LockRequest#holdAtLeast minimum hold time}. The new time counts from the subscription, and
      * may exceed the lease time. The token and the validity of a renewal stay the same.
      *

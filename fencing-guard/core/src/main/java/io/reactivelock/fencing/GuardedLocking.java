@@ -43,6 +43,8 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
     private Mono<Void> advance(GrantRetry grant, Lease lease) {
         return lease.hasAdvanced(guard.fence())
                 ? Mono.empty()
-                : guard.advance(lease.name(), lease.token()).onErrorMap(grant::advanceFailed);
+                : guard.advance(lease.name(), lease.token())
+                        .onErrorMap(grant::advanceFailed)
+                        .then(lease.failIfLost());
     }
 }

@@ -2,7 +2,6 @@ package io.reactivelock.internal;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
-import io.reactivelock.LeaseLostException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -12,7 +11,10 @@ import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The scoped form, {@code withLock}: runs work under a lease, cancels it on a loss, and always releases. (B7, C4) */
+/**
+ * The scoped form, {@code withLock}: runs work under a lease, cancels it on a loss, and always releases. It checks the
+ * lease before and after the work, because no timer may have noticed a loss yet. (B7, B9, B17, C4)
+ */
 final class ScopedWork {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.LockClient");
 
@@ -29,8 +31,8 @@ final class ScopedWork {
                     .takeUntilOther(loss(lease))
                     .map(Optional::of)
                     .defaultIfEmpty(Optional.empty())
-                    .flatMap(value -> checkValid(lease).then(Mono.justOrEmpty(value)));
-            return Mono.usingWhen(Mono.just(lease), held -> body, this::release)
+                    .flatMap(value -> lease.failIfLost().then(Mono.justOrEmpty(value)));
+            return Mono.usingWhen(Mono.just(lease), held -> held.isValid() ? body : notStarted(held), this::release)
                     .contextWrite(context -> LeaseContext.put(context, lease));
         });
     }
@@ -40,8 +42,8 @@ final class ScopedWork {
         return acquire.flatMapMany(lease -> {
             Flux<T> body = ForeignCode.<T>flux(() -> work.apply(lease))
                     .takeUntilOther(loss(lease))
-                    .concatWith(checkValid(lease).then(Mono.empty()));
-            return Flux.usingWhen(Mono.just(lease), held -> body, this::release)
+                    .concatWith(lease.failIfLost().then(Mono.empty()));
+            return Flux.usingWhen(Mono.just(lease), held -> held.isValid() ? body : notStarted(held), this::release)
                     .contextWrite(context -> LeaseContext.put(context, lease));
         });
     }
@@ -54,11 +56,8 @@ final class ScopedWork {
         return lease.lost().switchIfEmpty(Mono.never());
     }
 
-    /** Fails work that ended after its lease, even if no timer has noticed the loss yet. (B9) */
-    private static Mono<Void> checkValid(Lease lease) {
-        return Mono.defer(() -> lease.isValid()
-                ? Mono.empty()
-                : lease.lost().flatMap(loss -> Mono.error(new LeaseLostException(loss))));
+    private static <T> Mono<T> notStarted(Lease lease) {
+        return lease.failIfLost().then(Mono.empty());
     }
 
     /** Logs a failed release, because the result of the work still counts. */

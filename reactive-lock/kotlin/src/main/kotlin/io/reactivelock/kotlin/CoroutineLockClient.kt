@@ -71,6 +71,7 @@ public class CoroutineLockClient(private val locks: LockClient) {
 
     private suspend fun <T> hold(lease: Lease, work: suspend () -> T): T =
         try {
+            if (!lease.isValid) failIfLost(lease)
             coroutineScope {
                 val loss = launch(start = CoroutineStart.UNDISPATCHED) { failIfLost(lease) }
                 work().also { loss.cancel() }

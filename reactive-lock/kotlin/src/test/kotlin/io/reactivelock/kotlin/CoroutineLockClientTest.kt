@@ -60,6 +60,15 @@ class CoroutineLockClientTest {
     private suspend fun expectFree() = withTimeout(30_000) { while (isHeld) yield() }
 
     @Test
+    @DisplayName("B17: no work starts on a lost lease")
+    fun startsNoWorkOnALostLease() = runBlocking<Unit> {
+        var started = false
+        val end = runCatching { locks.withLock(request.maxHold(Duration.ofNanos(1))) { started = true } }
+        assertThat(end.exceptionOrNull()).isInstanceOf(LeaseLostException::class.java)
+        assertThat(started).isFalse()
+    }
+
+    @Test
     @DisplayName("a failed release is logged, and does not replace the result")
     fun logsAFailedRelease() = runBlocking<Unit> {
         val network = FaultyLockBackend.around(server.anotherClient(), Schedulers.parallel())

@@ -172,17 +172,12 @@ public final class LeaderElection {
         Flux<?> refreshes = notes.leave(request, token, instance, kept)
                 .repeatWhen(written -> written.delayElements(kept.dividedBy(NOTES_PER_LEASE_TIME), timer))
                 .takeUntilOther(term.lost());
-        return Flux.<T>defer(() -> Flux.from(work.apply(term)))
-                .onErrorResume(e -> lossOf(term).then(Mono.error(new WorkFailure(e))))
+        return term.failIfLost()
+                .thenMany(Flux.<T>defer(() -> Flux.from(work.apply(term))))
+                // A guard can reject the writes of a lost term before the loss is signalled.
+                .onErrorResume(e -> term.failIfLost().then(Mono.error(new WorkFailure(e))))
                 .takeUntilOther(refreshes)
                 .doFinally(end -> notes.leave(request, token, instance, GONE).subscribe());
-    }
-
-    /**
-     * Reports a loss instead of a work failure: a guard can reject an ended term's writes before the loss is signalled.
-     */
-    private static Mono<Void> lossOf(Lease term) {
-        return term.isValid() ? Mono.empty() : term.lost().flatMap(loss -> Mono.error(new LeaseLostException(loss)));
     }
 
     private Mono<Long> pause() {

@@ -187,7 +187,7 @@ public final class LockedJob {
         Mono<Void> start(Lease granted) {
             startedNanos = clock.now(TimeUnit.NANOSECONDS);
             lease = granted;
-            return note(granted, Outcome.UNFINISHED);
+            return note(granted, Outcome.UNFINISHED).then(granted.failIfLost());
         }
 
         Mono<Void> end(Outcome outcome) {

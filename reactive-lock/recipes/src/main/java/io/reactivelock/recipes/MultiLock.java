@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
@@ -107,7 +108,9 @@ public final class MultiLock {
             Deadline deadline,
             Function<? super HeldLocks, ? extends Mono<? extends T>> work) {
         if (held.size() == names.size()) {
-            return work.apply(new HeldLocks(held)).map(value -> value);
+            return Flux.fromIterable(held)
+                    .concatMap(Lease::failIfLost)
+                    .then(Mono.defer(() -> work.apply(new HeldLocks(held))));
         }
         LockRequest next = terms.name(names.get(held.size())).waitTime(deadline.left());
         return locks.withLock(next, lease -> withNext(locks, with(held, lease), deadline, work));

@@ -34,7 +34,7 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public <T> Uni<T> withLock(LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
-        Function<Lease, Uni<? extends T>> body = body(request, work);
+        Function<Lease, Uni<? extends T>> body = body(request, work, Uni.createFrom().<T>nullItem());
         return Caller.uni(caller -> caller.isInTransaction()
                 ? Mono.error(inTransaction(request))
                 : client.withLock(request, lease -> caller.<T>work(() -> body.apply(lease))));
@@ -42,7 +42,7 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public <T> Uni<T> tryWithLock(LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
-        Function<Lease, Uni<? extends T>> body = body(request, work);
+        Function<Lease, Uni<? extends T>> body = body(request, work, Uni.createFrom().<T>nullItem());
         return Caller.uni(caller -> caller.isInTransaction()
                 ? Mono.error(inTransaction(request))
                 : client.tryWithLock(request, lease -> caller.<T>work(() -> body.apply(lease))));
@@ -50,7 +50,7 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public <T> Multi<T> withLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work) {
-        Function<Lease, Multi<? extends T>> body = body(request, work);
+        Function<Lease, Multi<? extends T>> body = body(request, work, Multi.createFrom().<T>empty());
         return Caller.multi(caller -> caller.isInTransaction()
                 ? Flux.error(inTransaction(request))
                 : client.withLockMany(request, lease -> caller.<T>workMany(() -> body.apply(lease))));
@@ -85,11 +85,15 @@ final class ReactorLockClient implements MutinyLockClient {
                 + " around it commits; take the lock first, and open the transaction inside it");
     }
 
-    /** Decorates the function as Mutiny's own operators do, so that context propagation applies to it. */
-    private static <R> Function<Lease, R> body(LockRequest request, Function<? super MutinyLease, R> work) {
+    /**
+     * Decorates the function as Mutiny's own operators do, so that context propagation applies to it. The lease can be
+     * lost while the work waits for the caller's context; the client then reports that loss. (B17)
+     */
+    private static <R> Function<Lease, R> body(LockRequest request, Function<? super MutinyLease, R> work, R nothing) {
         Objects.requireNonNull(request, "request");
         Objects.requireNonNull(work, "work");
-        return Infrastructure.decorate((Function<Lease, R>)
-                lease -> Objects.requireNonNull(work.apply(new MutinyLease(lease)), "the work returned null"));
+        return Infrastructure.decorate((Function<Lease, R>) lease -> lease.isValid()
+                ? Objects.requireNonNull(work.apply(new MutinyLease(lease)), "the work returned null")
+                : nothing);
     }
 }

@@ -2,6 +2,7 @@ package io.reactivelock.mutiny;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
@@ -19,9 +20,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import reactor.core.Disposable;
+import reactor.core.scheduler.Scheduler;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Calls from a Vert.x context. Each call first waits for the lock, so that its grant arrives on another thread. */
@@ -84,6 +88,50 @@ class VertxContextTest {
         assertThat(await(locks.acquire(REQUEST))).isNotNull();
         assertThat(duringTheWork).isNull();
         assertThat(events).containsExactly("cancel");
+    }
+
+    @Test
+    void startsNoWorkOnALeaseThatWasLostOnItsWayToTheContext() { // B17
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        VirtualTimeScheduler timers = VirtualTimeScheduler.create();
+        Scheduler paused = new Scheduler() {
+            @Override
+            public long now(TimeUnit unit) {
+                return time.now(unit);
+            }
+
+            @Override
+            public Disposable schedule(Runnable task) {
+                return schedule(task, 1, TimeUnit.NANOSECONDS);
+            }
+
+            @Override
+            public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
+                return timers.schedule(task, delay, unit);
+            }
+
+            @Override
+            public Worker createWorker() {
+                return timers.createWorker();
+            }
+        };
+        LockClient client = LockClient.create(
+                InMemoryLockBackend.create(timers), LockClientOptions.defaults().scheduler(paused));
+        Lease first = client.acquire(REQUEST).blockOptional(PATIENCE).orElseThrow();
+        Uni<Boolean> work = MutinyLockClient.create(client)
+                .withLock(REQUEST, lease -> Uni.createFrom().item(events.add("call")));
+        UniAssertSubscriber<Boolean> call = on(request, () -> subscribe(work));
+        CompletableFuture<Void> resume = pauseTheEventLoop();
+        first.release().subscribe();
+        timers.advanceTimeBy(Duration.ofMillis(1));
+
+        time.advanceTimeBy(PATIENCE);
+        resume.complete(null);
+        on(request, () -> true);
+        timers.advanceTimeBy(Duration.ofMillis(1));
+
+        call.awaitFailure(PATIENCE).assertFailedWith(LeaseLostException.class);
+        assertThat(events).isEmpty();
     }
 
     @Test

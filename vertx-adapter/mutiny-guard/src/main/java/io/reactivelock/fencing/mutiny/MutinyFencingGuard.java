@@ -247,7 +247,10 @@ public final class MutinyFencingGuard {
                         lease -> advance(lease.name(), lease.token())
                                 .onFailure()
                                 .transform(retry::advanceFailed)
-                                .<T>chain(() -> work.apply(lease)))
+                                // if the lease has ended, withLock reports the loss
+                                .<T>chain(() -> lease.isValid()
+                                        ? work.apply(lease)
+                                        : Uni.createFrom().<T>nullItem()))
                 .onFailure()
                 .recoverWithUni(failure -> retry.<Uni<? extends T>>failed(
                         failure, next -> grant(locks, next, work), Uni.createFrom()::failure));

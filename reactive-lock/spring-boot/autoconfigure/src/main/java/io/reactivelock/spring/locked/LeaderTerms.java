@@ -127,14 +127,14 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
             LeaderTerm term = candidacy == null ? null : candidacy.term;
             return term == null || !term.lease().isValid()
                     ? Flux.empty()
-                    : during(term.lease(), () -> term.fenced().thenMany(Flux.defer(work)));
+                    : during(term.lease(), term.fenced(), work);
         });
     }
 
-    /** Cancels and fails the work when the term ends, including when this instance steps down at shutdown. */
-    private static <T> Flux<T> during(Lease term, Supplier<Publisher<T>> work) {
+    /** Starts the work only within the term, and cancels and fails it at the term's end, also at shutdown. (B17) */
+    private static <T> Flux<T> during(Lease term, Mono<Void> fenced, Supplier<Publisher<T>> work) {
         Mono<LeaseLoss> end = term.lost().switchIfEmpty(Mono.fromSupplier(() -> steppedDown(term)));
-        return Flux.defer(work)
+        return fenced.thenMany(Flux.<T>defer(() -> term.isValid() ? work.get() : Flux.empty()))
                 .takeUntilOther(end)
                 .concatWith(Mono.defer(() ->
                         term.isValid() ? Mono.empty() : end.flatMap(why -> Mono.error(new LeaseLostException(why)))))
