@@ -85,14 +85,34 @@ public interface Lease {
     }
 
     /**
+     * Renews the lease now, and replaces its {@link LockRequest#leaseTime lease time}. Later renewals ask for the new
+     * time too. The drift margin follows it, and the renewal interval becomes shorter if it must. The token and the
+     * maximum hold time stay the same. With an unchanged time, the call asks whether the backend still has the lock.
+     *
+     * <p>Each subscription sends a renewal. Emits true when the backend has confirmed it, and false if the lease has
+     * ended. Fails with {@link LockBackendException} without a confirmation in the request's wait time, and with
+     * {@link IllegalStateException} while another subscriber awaits a change of this lease. A shorter time applies at
+     * once, and a longer time only with the confirmation. Cancelling only stops the wait. The result arrives on a signal
+     * thread of the client.
+     *
+     * @param leaseTime at least 10 ms, and within {@link LockClient#leaseTimes()}
+     * @return whether the lease is held with the new lease time
+     * @throws UnsupportedOperationException by default; the leases of {@link LockClient#create} implement this method
+     */
+    @CheckReturnValue
+    default Mono<Boolean> renewFor(Duration leaseTime) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement renewFor");
+    }
+
+    /**
      * Replaces the {@link LockRequest#holdAtLeast minimum hold time}. The new time counts from the subscription, and
      * may exceed the lease time. The token and the validity of a renewal stay the same.
      *
      * <p>Each subscription sends a renewal that covers the minimum. Emits true when the backend has confirmed it, so
      * that the minimum also holds if this process dies. Emits false if the lease has ended. Fails with
      * {@link LockBackendException} without a confirmation in the request's wait time, and with
-     * {@link IllegalStateException} while an earlier change is pending. After any result but true, the previous minimum
-     * applies. Cancelling only stops the wait. The result arrives on a signal thread of the client.
+     * {@link IllegalStateException} while another subscriber awaits a change. After any result but true, the previous
+     * minimum applies. Cancelling only stops the wait. The result arrives on a signal thread of the client.
      *
      * @param time from zero, for no minimum, to the longest of {@link LockClient#leaseTimes()}
      * @return whether the lease is held with the new minimum

@@ -200,6 +200,10 @@ public interface LockClient {
      * most {@link LockClientOptions#disposeTimeout()}. The client leaves no timer or thread behind. The call is
      * idempotent and never fails. Cancelling only stops the wait.
      *
+     * <p>Leases for {@link LockRequest#uncancellableWork() uncancellable work} stay valid, and the client first waits
+     * for their end. If that takes longer than the timeout, the result completes, and the client keeps renewing them
+     * and finishes closing in the background.
+     *
      * @return a {@code Mono} that completes when the client is closed
      */
     Mono<Void> close();

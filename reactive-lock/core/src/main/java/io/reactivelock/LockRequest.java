@@ -47,6 +47,7 @@ public final class LockRequest {
     private final @Nullable Duration chosenMargin;
     private final long tokenAbove;
     private final @Nullable Permits permits;
+    private final boolean uncancellable;
 
     /** A mutable copy that a setter changes before the constructor validates it. */
     private static final class Draft {
@@ -61,6 +62,7 @@ public final class LockRequest {
         private @Nullable Duration driftMargin;
         private long tokenAbove;
         private @Nullable Permits permits;
+        private boolean uncancellable;
 
         /** Creates a draft with the defaults. */
         Draft() {
@@ -82,6 +84,7 @@ public final class LockRequest {
             driftMargin = from.chosenMargin;
             tokenAbove = from.tokenAbove;
             permits = from.permits;
+            uncancellable = from.uncancellable;
         }
     }
 
@@ -97,6 +100,7 @@ public final class LockRequest {
         chosenMargin = draft.driftMargin;
         tokenAbove = draft.tokenAbove;
         permits = draft.permits;
+        uncancellable = draft.uncancellable;
         requireRules();
     }
 
@@ -135,6 +139,7 @@ public final class LockRequest {
         chosenMargin = terms.chosenMargin;
         tokenAbove = terms.tokenAbove;
         permits = terms.permits;
+        uncancellable = terms.uncancellable;
     }
 
     /**
@@ -319,6 +324,26 @@ public final class LockRequest {
         return new LockRequest(draft);
     }
 
+    /**
+     * Declares that a loss cannot stop the work under the lock, as with a blocking call. The client then does not free
+     * the lock before the release, except at the {@link #maxHold maximum hold time}.
+     *
+     * <p>The lease stays valid when the client {@link LockClient#close() closes}, and is renewed until its release.
+     * After a loss by expiry or suspension, the lock stays in the store until the release or its own expiry.
+     *
+     * @return a changed copy
+     */
+    public LockRequest uncancellableWork() {
+        Draft draft = new Draft(this);
+        draft.uncancellable = true;
+        return new LockRequest(draft);
+    }
+
+    /** {@return whether the work under the lock is declared as {@link #uncancellableWork() uncancellable}} */
+    public boolean hasUncancellableWork() {
+        return uncancellable;
+    }
+
     /** {@return the lock name} */
     public String name() {
         return name;
@@ -408,6 +433,7 @@ public final class LockRequest {
                 && renewalInterval().equals(that.renewalInterval())
                 && driftMargin().equals(that.driftMargin())
                 && tokenAbove == that.tokenAbove
+                && uncancellable == that.uncancellable
                 && permits().equals(that.permits());
     }
 
@@ -423,6 +449,7 @@ public final class LockRequest {
                 renewalInterval(),
                 driftMargin(),
                 tokenAbove,
+                uncancellable,
                 permits);
     }
 

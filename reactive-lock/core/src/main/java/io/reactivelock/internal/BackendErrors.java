@@ -35,9 +35,9 @@ final class BackendErrors {
         return unknown(lockName, message, null);
     }
 
-    static LockBackendException unconfirmedMinimum(String lockName, Duration within, @Nullable Throwable cause) {
+    static LockBackendException unconfirmedChange(String lockName, Duration within, @Nullable Throwable cause) {
         String message = "the backend did not confirm within " + Durations.text(within)
-                + " that it keeps the lock for the minimum hold time";
+                + " that it keeps the lock for the new time";
         return unknown(lockName, message, cause);
     }
 

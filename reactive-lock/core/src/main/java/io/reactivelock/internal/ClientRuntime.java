@@ -20,6 +20,9 @@ final class ClientRuntime {
     final Observation observation;
     final PendingWork pendingWork = new PendingWork();
 
+    /** The held leases that outlast the closing of the client. (C13) */
+    final PendingWork uncancellableWork = new PendingWork();
+
     /** Null if the user's scheduler runs the timer and the signals. */
     private final @Nullable ElasticThreads ownThreads;
 

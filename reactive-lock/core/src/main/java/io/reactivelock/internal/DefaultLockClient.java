@@ -77,13 +77,8 @@ public final class DefaultLockClient implements LockClient {
         return permitSession;
     }
 
-    /** Rejects a lease time that the backend cannot keep, at call time. (A10) */
     private LockRequest checked(LockRequest request) {
-        if (!leaseTimes.contain(request.leaseTime())) {
-            throw new IllegalArgumentException("the lease time with this backend must be between "
-                    + Durations.text(leaseTimes.shortest()) + " and " + Durations.text(leaseTimes.longest())
-                    + ", but was " + Durations.text(request.leaseTime()));
-        }
+        LeaseTerms.requireSupported(request.leaseTime(), leaseTimes);
         return request;
     }
 
@@ -158,12 +153,26 @@ public final class DefaultLockClient implements LockClient {
                 permitSession == null ? List.of(lockSession) : List.of(lockSession, permitSession);
         sessions.forEach(session -> session.locks.refreshAll());
         Runnable unsubscribe = () -> sessions.forEach(session -> session.signals.close());
-        stage("Some releases were not confirmed before closing", runtime.pendingWork::whenIdle)
+        afterUncancellableWork()
+                .then(stage("Some releases were not confirmed before closing", runtime.pendingWork::whenIdle))
                 .then(stage("Could not unsubscribe from the backend", () -> Mono.fromRunnable(unsubscribe)))
                 .then(stage("Could not close the backend", backend::close))
                 // The timer's thread would interrupt itself, so a signal thread stops it.
                 .doFinally(end -> runtime.signalThreads.run(this::stop))
                 .subscribe(nothing -> {}, e -> LOG.error("Could not close the client", e));
+    }
+
+    /** Lets the caller of {@code close()} go on after the timeout, but keeps renewing until that work ends. (C13) */
+    private Mono<Void> afterUncancellableWork() {
+        Mono<Void> ended = runtime.uncancellableWork.whenIdle();
+        Mono<Void> inBackground = Mono.defer(() -> {
+            LOG.warn("Work that cannot be cancelled keeps its locks; the client finishes closing after that work");
+            runtime.signalThreads.run(closed::tryEmitEmpty);
+            return ended;
+        });
+        return runtime.uncancellableWork.count() == 0
+                ? Mono.empty()
+                : ended.timeout(runtime.options.disposeTimeout(), inBackground, runtime.scheduler);
     }
 
     /** Limits one stage of closing by the timeout. The next stage follows even after a failure. (C7) */

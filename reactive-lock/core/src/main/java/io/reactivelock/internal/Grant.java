@@ -5,6 +5,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.AttemptResult;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,12 @@ final class Grant {
     /** The end of a minimum hold time that renewals must cover. Volatile like {@link #ended}. (C11) */
     private volatile long keptUntil;
 
+    /** The lease time that a lease has set for itself, or null. Volatile like {@link #ended}. (C12) */
+    private volatile @Nullable Duration ownLeaseTime;
+
+    /** The earliest renewal whose reply still counts. */
+    private long countsFrom;
+
     Grant(Holder holder, AttemptResult.Granted reply, LockRequest request, LeaseClock.Timestamp sent, long validUntil) {
         this.holder = holder;
         this.reply = reply;
@@ -53,6 +60,7 @@ final class Grant {
         this.validUntil = validUntil;
         since = sent.nanos();
         keptUntil = since;
+        countsFrom = since;
         requestedAbove = request.tokenAbove();
         contended = reply.contended();
         // A grant for less than the lease time, such as a hand-off's claim, is renewed at once. (F3)
@@ -98,7 +106,7 @@ final class Grant {
 
     boolean mayHandOff(LockClientOptions options, Step step) {
         int maxLeases = Math.min(reply.tokens(), options.localHandOffLeases() / divisor());
-        return !ended && leases < maxLeases && batchEndsIn(options, step) > 0;
+        return !ended && !hasOwnLeaseTime() && leases < maxLeases && batchEndsIn(options, step) > 0;
     }
 
     long batchEndsIn(LockClientOptions options, Step step) {
@@ -121,7 +129,7 @@ final class Grant {
 
     /** Returns the end of validity for a lease. Each lease has its own drift margin, and so its own full validity. */
     long validUntil(long fullValidity) {
-        return sent.nanos() + Math.min(validUntil - sent.nanos(), fullValidity);
+        return hasOwnLeaseTime() ? validUntil : sent.nanos() + Math.min(validUntil - sent.nanos(), fullValidity);
     }
 
     boolean isValid(LockRequest request, Step step) {
@@ -132,7 +140,9 @@ final class Grant {
 
     /** Applies a confirmed renewal, unless a newer request was confirmed already. (B4) */
     void extend(LeaseClock.Timestamp renewalSent, long validityNanos) {
-        if (renewalSent.nanos() - sent.nanos() > 0) {
+        long newerBy = renewalSent.nanos() - sent.nanos();
+        // A coarse clock can give a new lease time the timestamp of the request before it.
+        if (renewalSent.nanos() - countsFrom >= 0 && (newerBy > 0 || (newerBy == 0 && hasOwnLeaseTime()))) {
             sent = renewalSent;
             validUntil = renewalSent.nanos() + validityNanos;
             retrying = false;
@@ -163,8 +173,25 @@ final class Grant {
         keptUntil = end;
     }
 
+    boolean hasOwnLeaseTime() {
+        return ownLeaseTime != null;
+    }
+
+    /** Sets the time that later renewals ask for. The grant then belongs to its current lease alone. */
+    void askFor(Duration leaseTime, long fullValidity) {
+        validUntil = validUntil(fullValidity);
+        ownLeaseTime = leaseTime;
+    }
+
+    /** Prepares for a shorter renewal, which can take effect from now on, and without a reply. (B1) */
+    void shorten(long validityNanos, Step step) {
+        validUntil = step.now + Math.min(validUntil - step.now, validityNanos);
+        countsFrom = step.now;
+    }
+
     /** Never less than the lease time, so that renewals in any order leave the validity covered. (B1, C11) */
-    Duration renewalTime(Duration leaseTime, long now) {
+    Duration renewalTime(Duration requested, long now) {
+        Duration leaseTime = Objects.requireNonNullElse(ownLeaseTime, requested);
         long minimum = keptUntil - now;
         return minimum > leaseTime.toNanos() ? Duration.ofNanos(minimum) : leaseTime;
     }

@@ -60,6 +60,11 @@ final class LeaseHandle implements Lease {
     }
 
     @Override
+    public Mono<Boolean> renewFor(Duration leaseTime) {
+        return lease.renewFor(leaseTime);
+    }
+
+    @Override
     public Mono<Boolean> holdAtLeastFor(Duration time) {
         return lease.holdAtLeastFor(time);
     }

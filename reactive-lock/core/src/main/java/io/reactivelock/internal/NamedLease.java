@@ -9,6 +9,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.spi.RenewalResult;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
@@ -28,6 +29,7 @@ import reactor.util.Loggers;
  * renewed                     | extend the grant and the lease               | extend the grant only (B2)
  * taken                       | cancel the work                              | forbid the hand-off (F10)
  * expired, suspended, maxHold | cancel the work, then return the grant (B7)  | -
+ * new lease time or minimum   | renew, and apply it with the reply           | answer false
  * handle dropped              | stop renewing, and warn (C9)                 | -
  * </pre>
  *
@@ -48,15 +50,26 @@ final class NamedLease implements Lease {
     private final @Nullable Object advancedFence;
     private final @Nullable AcquireSite site;
     private final long heldSince;
-    private final long marginNanos;
+
+    /** The request, or its times after a change of the lease time. (C12) */
+    private LockRequest terms;
+
+    private volatile long marginNanos;
 
     /** Zero for a lease without renewal. */
-    private final long intervalNanos;
+    private long intervalNanos;
 
     /** The lock stays taken until this time, however the lease ends. (C10) */
     private long keptUntil;
 
-    private @Nullable MinimumChange change;
+    private @Nullable LeaseChange change;
+    private int failedRenewals;
+
+    /** The last caller of a change that has cancelled, so that the next change can replace its own. */
+    private volatile @Nullable MonoSink<Boolean> cancelledCaller;
+
+    /** Whether the lock of this lost lease stays in the store until the work ends. (C13) */
+    private boolean keepsLostLock;
 
     /** The maximum hold time, counted from {@link #heldSince}. */
     private volatile long maxHoldNanos;
@@ -84,8 +97,7 @@ final class NamedLease implements Lease {
         runtime = lock.session.runtime;
         request = waiter.request;
         site = waiter.site();
-        marginNanos = request.driftMargin().toNanos();
-        intervalNanos = request.renewalInterval().orElse(Duration.ZERO).toNanos();
+        use(request);
         heldSince = grant.isUnused() ? grant.since : step.now;
         // heldSince is the earliest possible time of the grant, so a minimum counted from it could end early.
         keptUntil = step.now + request.holdAtLeast().orElse(Duration.ZERO).toNanos();
@@ -94,9 +106,22 @@ final class NamedLease implements Lease {
         token = new FencingToken(grant.takeToken(), advancedFence == null ? waiter.holder() : grant.holder, name());
         confirmed = grant.sent();
         validUntil = endOfValidity();
+        if (outlastsClosing()) {
+            runtime.uncancellableWork.enter();
+        }
     }
 
     // Under the lock's monitor
+
+    private void use(LockRequest times) {
+        terms = times;
+        marginNanos = times.driftMargin().toNanos();
+        intervalNanos = times.renewalInterval().orElse(Duration.ZERO).toNanos();
+    }
+
+    boolean outlastsClosing() {
+        return request.hasUncancellableWork();
+    }
 
     boolean uses(Holder grantHolder) {
         return grant.holder.equals(grantHolder);
@@ -107,7 +132,7 @@ final class NamedLease implements Lease {
     }
 
     private long fullValidity() {
-        return request.leaseTime().toNanos() - marginNanos;
+        return terms.leaseTime().toNanos() - marginNanos;
     }
 
     private boolean endsAtMaxHold() {
@@ -133,7 +158,7 @@ final class NamedLease implements Lease {
     }
 
     private long renewalDueIn(Step step) {
-        boolean renews = held && !dropped && intervalNanos > 0 && (change != null || !endsAtMaxHold());
+        boolean renews = held && !dropped && (change != null || (intervalNanos > 0 && !endsAtMaxHold()));
         return renews ? grant.renewAt(intervalNanos, fullValidity()) - step.now : Step.NEVER;
     }
 
@@ -145,7 +170,7 @@ final class NamedLease implements Lease {
     /** Returns whether to send a renewal. It also plans the next one, because a reply can be lost silently. (B6) */
     boolean startRenewalIfDue(Step step) {
         if (change != null && step.now - change.deadline() >= 0) {
-            Throwable failure = BackendErrors.unconfirmedMinimum(name(), request.waitTime(), grant.lastFailure());
+            Throwable failure = BackendErrors.unconfirmedChange(name(), request.waitTime(), grant.lastFailure());
             endChange(change, caller -> caller.error(failure), step);
         }
         if (renewalDueIn(step) > 0) {
@@ -162,49 +187,76 @@ final class NamedLease implements Lease {
     }
 
     void onRenewed(RenewalResult.Renewed reply, LeaseClock.Timestamp sent, Step step) {
-        grant.extend(sent, LeaseTerms.validityNanos(request, reply.leaseTime()));
+        if (change != null && change.isConfirmedBy(sent.nanos(), reply.leaseTime(), terms)) {
+            keptUntil = change.keptUntil();
+            use(change.terms());
+            endChange(change, caller -> caller.success(true), step);
+        }
+        grant.extend(sent, LeaseTerms.validityNanos(terms, reply.leaseTime()));
         if (held) {
             confirmed = grant.sent();
             validUntil = endOfValidity();
         }
-        if (change != null && change.isConfirmedBy(sent.nanos(), reply.leaseTime())) {
-            keptUntil = change.keptUntil();
-            endChange(change, caller -> caller.success(true), step);
-        } else if (change != null) {
+        if (change != null) {
             grant.retryAfter(retryBase() / 8, validUntil - step.now, step);
         }
     }
 
     /** A caller that waits for a renewal needs the retries within its wait time. */
     private long retryBase() {
-        return change == null
-                ? intervalNanos
-                : Math.min(intervalNanos, request.waitTime().toNanos());
+        if (change == null) {
+            return intervalNanos;
+        }
+        return Math.min(
+                intervalNanos > 0 ? intervalNanos : fullValidity(),
+                request.waitTime().toNanos());
     }
 
-    private void startChange(Duration minimum, MonoSink<Boolean> caller, Step step) {
+    /** Takes a step for each subscriber. The function runs under the monitor, where the current terms are known. */
+    private Mono<Boolean> changeTo(BiFunction<Long, MonoSink<Boolean>, LeaseChange> next) {
+        return Mono.create(caller -> {
+            caller.onCancel(() -> cancelledCaller = caller);
+            lock.step(step -> startChange(next.apply(step.now, caller), step));
+        });
+    }
+
+    private void startChange(LeaseChange next, Step step) {
         if (!held) {
-            step.signal(() -> caller.success(false));
-        } else if (change != null) {
-            step.signal(() -> caller.error(new IllegalStateException(
-                    "lock '" + name() + "': an earlier change of the minimum hold time is still pending")));
+            step.signal(() -> next.caller().success(false));
+        } else if (change != null && !change.caller().equals(cancelledCaller)) {
+            step.signal(() -> next.caller()
+                    .error(new IllegalStateException(
+                            "lock '" + name() + "': an earlier change of the lease is still pending")));
         } else {
-            long deadline = step.now + request.waitTime().toNanos();
-            change = new MinimumChange(step.now, step.now + minimum.toNanos(), deadline, caller);
-            grant.keepUntil(change.keptUntil());
+            change = next;
+            failedRenewals = 0;
+            askFor(next.terms(), next.keptUntil());
+            if (next.terms().leaseTime().compareTo(terms.leaseTime()) < 0) {
+                use(next.terms());
+                grant.shorten(fullValidity(), step);
+                validUntil = endOfValidity();
+            }
             grant.retryAfter(0, validUntil - step.now, step);
         }
     }
 
-    private void endChange(MinimumChange ended, Consumer<MonoSink<Boolean>> signal, Step step) {
+    private void askFor(LockRequest times, long minimumEnd) {
+        grant.keepUntil(minimumEnd);
+        if (grant.hasOwnLeaseTime() || !times.leaseTime().equals(request.leaseTime())) {
+            grant.askFor(times.leaseTime(), fullValidity());
+        }
+    }
+
+    private void endChange(LeaseChange ended, Consumer<MonoSink<Boolean>> signal, Step step) {
         change = null;
-        grant.keepUntil(keptUntil);
+        askFor(terms, keptUntil);
         step.signalOn(runtime.signalThreads, () -> signal.accept(ended.caller()));
     }
 
     void onRenewalFailed(Throwable failure, Step step) {
         grant.recordFailure(failure);
-        grant.retryAfter(retryBase() / 8, validUntil - step.now, step);
+        long forCaller = change == null ? Step.NEVER : runtime.backOff.polling(failedRenewals++);
+        grant.retryAfter(Math.min(retryBase() / 8, forCaller), validUntil - step.now, step);
     }
 
     /** Returns false if the lease had ended already. */
@@ -217,6 +269,9 @@ final class NamedLease implements Lease {
         if (change != null) {
             endChange(change, caller -> caller.success(false), step);
         }
+        if (outlastsClosing()) {
+            step.send(runtime.uncancellableWork::exit);
+        }
         return true;
     }
 
@@ -225,7 +280,24 @@ final class NamedLease implements Lease {
     LeaseLoss markLost(Reason reason, Step step) {
         grant.end();
         Duration noticedAfter = Duration.ofNanos(Math.max(0, step.now - validUntil));
-        return markEnded(step) ? new LeaseLoss(name(), token, reason, noticedAfter, grant.lastFailure()) : null;
+        if (!markEnded(step)) {
+            return null;
+        }
+        keepsLostLock = awaitsTheWork(reason);
+        return new LeaseLoss(name(), token, reason, noticedAfter, grant.lastFailure());
+    }
+
+    /** Returns whether the store may still have the lock after this loss, while the work goes on. (C13) */
+    boolean awaitsTheWork(Reason loss) {
+        return request.hasUncancellableWork() && (loss == Reason.EXPIRED || loss == Reason.SUSPENDED);
+    }
+
+    /** Frees the lock that a loss has left in the store. */
+    void releaseLostLock(Step step) {
+        if (keepsLostLock) {
+            keepsLostLock = false;
+            step.send(compensation(step)::start);
+        }
     }
 
     boolean mayHandOff(Step step) {
@@ -233,11 +305,11 @@ final class NamedLease implements Lease {
     }
 
     ReleaseTask releaseTask(Step step) {
-        return new ReleaseTask(lock.session, request, grant.holder, keptUntil, result, step.now);
+        return new ReleaseTask(lock.session, terms, grant.holder, keptUntil, result, step.now);
     }
 
     ReleaseTask compensation(Step step) {
-        return ReleaseTask.compensation(lock.session, request, grant.holder, keptUntil, step.now);
+        return ReleaseTask.compensation(lock.session, terms, grant.holder, keptUntil, step.now);
     }
 
     // Effects, outside the monitor
@@ -306,6 +378,13 @@ final class NamedLease implements Lease {
     }
 
     @Override
+    public Mono<Boolean> renewFor(Duration leaseTime) {
+        LockRequest times = LeaseTerms.withLeaseTime(request, leaseTime);
+        LeaseTerms.requireSupported(leaseTime, lock.session.backend.leaseTimes());
+        return changeTo((now, caller) -> new LeaseChange(now, times, keptUntil, caller));
+    }
+
+    @Override
     public Mono<Boolean> holdAtLeastFor(Duration time) {
         Durations.require("minimum hold time", time, Duration.ZERO);
         Duration longest = lock.session.backend.leaseTimes().longest();
@@ -313,10 +392,10 @@ final class NamedLease implements Lease {
             throw new IllegalArgumentException("the minimum hold time with this backend must be at most "
                     + Durations.text(longest) + ", but was " + Durations.text(time));
         }
-        if (intervalNanos == 0) {
+        if (request.renewalInterval().isEmpty()) {
             throw new IllegalStateException("only a lease with renewal can change its minimum hold time");
         }
-        return Mono.create(caller -> lock.step(step -> startChange(time, caller, step)));
+        return changeTo((now, caller) -> new LeaseChange(now, terms, now + time.toNanos(), caller));
     }
 
     @Override

@@ -28,7 +28,7 @@ import reactor.core.CoreSubscriber;
  * some    | none  | held   | take a seat when the batch of local hand-offs ends (F11)
  * some    | none  | ending | take a seat when the release is sent, or after 50 ms (B7)
  * some    | due   | any    | send the next attempt
- * any     | any   | any    | if the client is closing, fail the waiters and lose the lease (C7)
+ * any     | any   | any    | if the client is closing, fail the waiters and lose the lease (C7, C13)
  * </pre>
  *
  * <p>Each event is one {@link Step} under this object's monitor. The event changes the {@link Waiters}, the
@@ -95,7 +95,9 @@ final class NamedLock extends TimerEntry {
     private void decide(Step step) {
         if (runtime.isClosing()) {
             waiters.endAll(waiter -> waiter.fail(new LockClientDisposedException(terms.name())), step);
-            lose(Reason.DISPOSED, step);
+            if (lease != null && !lease.outlastsClosing()) {
+                lose(Reason.DISPOSED, step);
+            }
         }
         AcquireSubscription first = waiters.first();
         if (first != null) {
@@ -314,6 +316,7 @@ final class NamedLock extends TimerEntry {
             if (released.markEnded(step)) {
                 step.signal(() -> passOn(released, caller));
             } else {
+                released.releaseLostLock(step);
                 step.signal(() -> released.subscribeToResult(caller));
             }
         });
@@ -352,7 +355,8 @@ final class NamedLock extends TimerEntry {
     /** Cancels the work before it returns the grant, so that no other holder starts earlier. (B7) */
     private void afterLoss(NamedLease lost, LeaseLoss loss) {
         lost.signalLoss(loss);
-        step(step -> returnGrant(lost, loss.reason() == Reason.TAKEN ? null : lost.compensation(step), step));
+        boolean compensates = loss.reason() != Reason.TAKEN && !lost.awaitsTheWork(loss.reason());
+        step(step -> returnGrant(lost, compensates ? lost.compensation(step) : null, step));
         runtime.pendingWork.exit();
     }
 

@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,6 +44,11 @@ final class RenewalBatcher extends TimerEntry {
     private static final class Round {
         final Map<Holder, NamedLock> unanswered = new ConcurrentHashMap<>();
         final Sinks.Empty<Void> answered = Sinks.empty();
+
+        /** The longest time that a reply can prove, for each lease that has changed its lease time. */
+        final Map<Holder, Duration> provable = new ConcurrentHashMap<>();
+
+        final List<Renewal> renewals = new ArrayList<>();
     }
 
     RenewalBatcher(LockBackend backend, ClientRuntime runtime) {
@@ -113,7 +119,7 @@ final class RenewalBatcher extends TimerEntry {
     }
 
     private List<Renewal> fill(Round round) {
-        List<Renewal> renewals = new ArrayList<>(Math.min(waiting.size(), MAX_PER_ROUND));
+        List<Renewal> renewals = round.renewals;
         Iterator<Map.Entry<Grant, NamedLock>> oldest = waiting.entrySet().iterator();
         long now = runtime.clock.nanos();
         while (oldest.hasNext() && renewals.size() < MAX_PER_ROUND) {
@@ -125,9 +131,22 @@ final class RenewalBatcher extends TimerEntry {
                 round.unanswered.put(grant.holder, lock);
                 Duration time = grant.renewalTime(lock.terms.leaseTime(), now);
                 renewals.add(new Renewal(lock.terms.name(), grant.holder, time));
+                if (grant.hasOwnLeaseTime()) {
+                    shortestUnanswered(grant.holder).ifPresent(shortest -> round.provable.put(grant.holder, shortest));
+                }
             }
         }
         return renewals;
+    }
+
+    /** An unanswered renewal can reach the store after the next one, and set its own time again. (B1, C12) */
+    private Optional<Duration> shortestUnanswered(Holder holder) {
+        return pendingRounds.stream()
+                .filter(round -> round.unanswered.containsKey(holder))
+                .flatMap(round -> round.renewals.stream())
+                .filter(renewal -> renewal.holder().equals(holder))
+                .map(Renewal::leaseTime)
+                .min(Duration::compareTo);
     }
 
     private void onResult(Round round, RenewalResult result, LeaseClock.Timestamp sent) {
@@ -139,7 +158,8 @@ final class RenewalBatcher extends TimerEntry {
             return;
         }
         if (result instanceof RenewalResult.Renewed renewed) {
-            lock.onRenewed(renewed, sent);
+            Duration limit = round.provable.getOrDefault(result.holder(), renewed.leaseTime());
+            lock.onRenewed(limit.compareTo(renewed.leaseTime()) < 0 ? new RenewalResult.Renewed(result.holder(), limit) : renewed, sent);
         } else {
             lock.onTaken(result.holder());
         }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** A held lease that replaces its minimum or maximum hold time. */
+/** A held lease that replaces its lease time, or its minimum or maximum hold time. */
 class HoldLimitsTest {
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(30))
@@ -53,6 +53,11 @@ class HoldLimitsTest {
 
     private void holdAtLeast(Lease lease, Duration minimum) {
         lease.holdAtLeastFor(minimum).subscribe(results::add, results::add);
+        time.advanceTime();
+    }
+
+    private void renewFor(Lease lease, Duration leaseTime) {
+        lease.renewFor(leaseTime).subscribe(results::add, results::add);
         time.advanceTime();
     }
 
@@ -163,7 +168,102 @@ class HoldLimitsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> lease.holdAtLeastFor(ofSeconds(61)))
                 .withMessage("the minimum hold time with this backend must be at most 1m, but was 61s");
+        assertThatIllegalArgumentException().isThrownBy(() -> lease.renewFor(ofSeconds(61)));
         assertThatIllegalArgumentException().isThrownBy(() -> lease.holdAtMostFor(ofSeconds(-1)));
         assertThatIllegalStateException().isThrownBy(() -> lease.holdAtLeastFor(ofSeconds(1)));
+    }
+
+    @Test
+    @DisplayName("C12, B16: a longer lease time counts from its confirmation, with a margin of the same share")
+    void longerLeaseTime() {
+        Lease lease = acquired(REQUEST);
+        renewFor(lease, ofMinutes(10));
+        assertThat(asked(0)).isEqualTo(ofMinutes(10));
+        assertThat(lease.remaining()).isEqualTo(ofMillis(29_900));
+
+        backend.renewed(0, true);
+        assertThat(results).containsExactly(true);
+        assertThat(lease.remaining()).isEqualTo(ofSeconds(598));
+        time.advanceTimeBy(ofSeconds(597));
+        assertThat(asked(1)).isEqualTo(ofMinutes(10));
+        assertThat(lease.isValid()).isTrue();
+    }
+
+    @Test
+    @DisplayName("C12, B1: a longer lease time does not count while a shorter renewal can still overtake it")
+    void overtakenByAShorterRenewal() {
+        Lease lease = acquired(REQUEST);
+        time.advanceTimeBy(ofSeconds(9));
+        renewFor(lease, ofMinutes(10));
+        backend.renewed(1, true);
+        assertThat(results).isEmpty();
+        assertThat(lease.remaining()).isEqualTo(ofMillis(29_900));
+
+        backend.renewed(0, true);
+        time.advanceTimeBy(ofMillis(500));
+        backend.renewed(2, true);
+        assertThat(results).containsExactly(true);
+        assertThat(lease.remaining()).isEqualTo(ofSeconds(598));
+    }
+
+    @Test
+    @DisplayName("C12: the previous lease time applies if a longer one is not confirmed in time")
+    void unconfirmedLeaseTime() {
+        Lease lease = acquired(REQUEST);
+        renewFor(lease, ofMinutes(10));
+        time.advanceTimeBy(ofSeconds(4));
+        assertThat(results).singleElement().isInstanceOf(LockBackendException.class);
+
+        backend.renewed(0, true);
+        assertThat(lease.remaining()).isEqualTo(ofMillis(25_900));
+        time.advanceTimeBy(ofSeconds(5));
+        assertThat(asked(backend.renewals.size() - 1)).isEqualTo(ofSeconds(30));
+    }
+
+    @Test
+    @DisplayName("C12, B1: a shorter lease time counts at once, and an earlier reply does not change it")
+    void shorterLeaseTime() {
+        Lease lease = acquired(REQUEST);
+        time.advanceTimeBy(ofSeconds(11));
+        renewFor(lease, ofSeconds(3));
+        assertThat(lease.remaining()).isEqualTo(ofMillis(2_990));
+        backend.renewed(0, true);
+        assertThat(lease.remaining()).isEqualTo(ofMillis(2_990));
+
+        backend.renewed(1, true);
+        assertThat(results).containsExactly(true);
+        time.advanceTimeBy(ofSeconds(1));
+        assertThat(asked(2)).isEqualTo(ofSeconds(3));
+    }
+
+    @Test
+    @DisplayName("C12: a lease without renewal renews only on request, and replaces a cancelled request")
+    void manualRenewal() {
+        Lease lease = acquired(REQUEST.withoutRenewal());
+        time.advanceTimeBy(ofSeconds(20));
+        lease.renewFor(ofMinutes(1)).subscribe().dispose();
+        renewFor(lease, ofMinutes(1));
+        backend.renewed(backend.renewals.size() - 1, true);
+        int sent = backend.renewals.size();
+
+        time.advanceTimeBy(ofSeconds(59));
+        assertThat(results).containsExactly(true);
+        assertThat(lease.isValid()).isTrue();
+        assertThat(backend.renewals).hasSize(sent);
+    }
+
+    @Test
+    @DisplayName("C12, F10: a grant with another lease time is not handed to a local waiter")
+    void noHandOff() {
+        List<Lease> leases = new ArrayList<>();
+        client.acquire(REQUEST).subscribe(leases::add);
+        client.acquire(REQUEST).subscribe(leases::add);
+        backend.granted(0, 7, 2, false);
+        renewFor(leases.get(0), ofSeconds(1));
+        backend.renewed(0, true);
+        leases.get(0).release().subscribe();
+
+        assertThat(leases).hasSize(1);
+        assertThat(backend.releases).hasSize(1);
     }
 }
