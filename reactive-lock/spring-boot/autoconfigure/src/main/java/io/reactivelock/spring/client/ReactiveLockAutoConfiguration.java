@@ -66,6 +66,11 @@ public final class ReactiveLockAutoConfiguration {
                 LockClient.create(backend, options), customizers.orderedStream().toList());
     }
 
+    @Bean
+    ShutdownOrder lockClientShutdownOrder(ConfigurableListableBeanFactory beans) {
+        return new ShutdownOrder(beans);
+    }
+
     private static LockClient customized(LockClient client, List<LockClientCustomizer> customizers) {
         LockClient customized = client;
         try {
