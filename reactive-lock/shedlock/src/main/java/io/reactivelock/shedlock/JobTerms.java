@@ -2,6 +2,7 @@ package io.reactivelock.shedlock;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.internal.BlockingRequests;
 import io.reactivelock.spi.LeaseTimes;
 import java.time.Duration;
 import java.util.Objects;
@@ -68,12 +69,12 @@ record JobTerms(
 
     /** The lease always renews, so a lock can last longer than the store's longest lease. */
     LockRequest request(LockConfiguration job) {
-        Duration wanted = max(min(job.getLockAtMostFor(), maxLeaseTime), MIN_LEASE_TIME);
-        Duration leaseTime = min(max(wanted, store.shortest()), store.longest());
-        LockRequest request = template.name(job.getName())
-                .leaseTime(leaseTime)
-                .renewalInterval(min(leaseTime.dividedBy(3), MAX_RENEWAL_INTERVAL));
+        LockRequest request = BlockingRequests.of(template.name(job.getName()), leaseTime(job), MAX_RENEWAL_INTERVAL);
         return keepAlive ? request : request.maxHold(max(job.getLockAtMostFor(), Duration.ofNanos(1)));
+    }
+
+    Duration leaseTime(LockConfiguration job) {
+        return BlockingRequests.leaseTime(max(min(job.getLockAtMostFor(), maxLeaseTime), MIN_LEASE_TIME), store);
     }
 
     <T> Mono<T> limited(Mono<T> call) {

@@ -41,6 +41,7 @@ final class OldLock {
     private @Nullable SimpleLock lock;
     private LockConfiguration times;
     private long since;
+    private boolean wasExtended;
     private @Nullable Future<?> extensions;
 
     private OldLock(
@@ -128,6 +129,7 @@ final class OldLock {
         }
         long sent = terms.now();
         lock = lock.extend(atMost, atLeast).orElse(null);
+        wasExtended = true;
         if (lock == null) {
             LOG.warn("Lock '" + lease.name() + "' of the old provider has expired; ending the lease");
             stopKeepAlive();
@@ -141,13 +143,23 @@ final class OldLock {
         keepAlive.shutdown();
     }
 
+    /**
+     * Lets an extended lock expire at the end of its minimum. An unlock would count the rest of the minimum from the
+     * extension with most providers, but from the start of the job with {@code usingDbTime()}.
+     */
     void unlock() {
         stopKeepAlive();
         inTurn(() -> {
             SimpleLock last = lock;
             lock = null;
-            if (last != null) {
+            if (last == null) {
+                return;
+            }
+            Duration minimum = terms.rest(times.getLockAtLeastFor(), since);
+            if (!wasExtended || minimum.toMillis() == 0) {
                 last.unlock();
+            } else if (last.extend(minimum, minimum).isEmpty()) {
+                LOG.warn("Lock '" + lease.name() + "' of the old provider has expired before lockAtLeastFor");
             }
         });
     }

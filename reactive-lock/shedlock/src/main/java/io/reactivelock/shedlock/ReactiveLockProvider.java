@@ -7,9 +7,11 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.GrantRetry;
+import io.reactivelock.shedlock.JobLeases.Grant;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -27,18 +29,18 @@ import reactor.core.publisher.Mono;
  * end a wait, and stays set. A failure of the store is a {@link LockException}, never an empty result.
  *
  * <p>A provider is immutable and thread-safe. Every setter returns a changed copy. The provider does not close its
- * client.
+ * client. A running job keeps its lock when the client closes.
  */
 @CheckReturnValue
 public final class ReactiveLockProvider implements ExtensibleLockProvider {
-    private final LockClient locks;
+    private final JobLeases leases;
     private final JobTerms terms;
     private final @Nullable FencingGuard guard;
     private final @Nullable LockProvider oldProvider;
 
     private ReactiveLockProvider(
-            LockClient locks, JobTerms terms, @Nullable FencingGuard guard, @Nullable LockProvider oldProvider) {
-        this.locks = locks;
+            JobLeases leases, JobTerms terms, @Nullable FencingGuard guard, @Nullable LockProvider oldProvider) {
+        this.leases = leases;
         this.terms = terms;
         this.guard = guard;
         this.oldProvider = oldProvider;
@@ -51,12 +53,16 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
      * @return the provider
      */
     public static ReactiveLockProvider create(LockClient locks) {
-        return new ReactiveLockProvider(Objects.requireNonNull(locks, "locks"), JobTerms.of(locks), null, null);
+        JobTerms terms = JobTerms.of(Objects.requireNonNull(locks, "locks"));
+        return new ReactiveLockProvider(new JobLeases(locks, terms.clock()), terms, null, null);
     }
 
     /**
      * Returns the lease of the innermost job on this thread, even after its loss. Like ShedLock's {@code LockAssert},
      * it works only on the thread that took the lock. Pass the lease to other threads yourself.
+     *
+     * <p>ShedLock does not call the provider for a job whose lock the thread already holds. A job that can be called
+     * inside other jobs therefore uses {@link #currentLease(String)}.
      *
      * @return the lease, which the provider releases
      * @throws IllegalStateException if this thread holds no lock of such a provider
@@ -66,13 +72,24 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
     }
 
     /**
+     * Returns the lease of one job on this thread, like {@link #currentLease()}, however the jobs are nested.
+     *
+     * @param name ShedLock's lock name
+     * @return the lease, which the provider releases
+     * @throws IllegalStateException if this thread does not hold that lock of such a provider
+     */
+    public static Lease currentLease(String name) {
+        return RunningJob.named(Objects.requireNonNull(name, "name")).lease;
+    }
+
+    /**
      * Ends each lock at {@code lockAtMostFor}, even while its job runs, as ShedLock's own providers do. The lease is
      * then lost, and {@link SimpleLock#extend} moves this end.
      *
      * @return a changed copy
      */
     public ReactiveLockProvider withoutKeepAlive() {
-        return new ReactiveLockProvider(locks, terms.withoutKeepAlive(), guard, oldProvider);
+        return new ReactiveLockProvider(leases, terms.withoutKeepAlive(), guard, oldProvider);
     }
 
     /**
@@ -83,18 +100,18 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
      * @return a changed copy
      */
     public ReactiveLockProvider maxLeaseTime(Duration value) {
-        return new ReactiveLockProvider(locks, terms.maxLeaseTime(value), guard, oldProvider);
+        return new ReactiveLockProvider(leases, terms.maxLeaseTime(value), guard, oldProvider);
     }
 
     /**
-     * Sets how long a call waits for each reply of the store or the guard. The default is 10 s. The provider never
-     * waits for another holder.
+     * Sets how long a call waits for each reply of the store or the guard. The default is 10 s. A due job waits
+     * three times as long for a store that is away. The provider never waits for another holder.
      *
      * @param value positive, up to 365 days
      * @return a changed copy
      */
     public ReactiveLockProvider replyTimeout(Duration value) {
-        return new ReactiveLockProvider(locks, terms.replyTimeout(value), guard, oldProvider);
+        return new ReactiveLockProvider(leases, terms.replyTimeout(value), guard, oldProvider);
     }
 
     /**
@@ -104,7 +121,7 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
      * @return a changed copy
      */
     public ReactiveLockProvider interruptOnLoss() {
-        return new ReactiveLockProvider(locks, terms.interruptOnLoss(), guard, oldProvider);
+        return new ReactiveLockProvider(leases, terms.interruptOnLoss(), guard, oldProvider);
     }
 
     /**
@@ -115,7 +132,7 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
      * @return a changed copy
      */
     public ReactiveLockProvider guard(FencingGuard value) {
-        return new ReactiveLockProvider(locks, terms, Objects.requireNonNull(value, "guard"), oldProvider);
+        return new ReactiveLockProvider(leases, terms, Objects.requireNonNull(value, "guard"), oldProvider);
     }
 
     /**
@@ -127,11 +144,11 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
      * @return a changed copy
      */
     public ReactiveLockProvider alsoLock(LockProvider value) {
-        return new ReactiveLockProvider(locks, terms, guard, Objects.requireNonNull(value, "old provider"));
+        return new ReactiveLockProvider(leases, terms, guard, Objects.requireNonNull(value, "old provider"));
     }
 
     /**
-     * Tries once to take a lock, and blocks until the store has replied.
+     * Takes a lock if it is free, and blocks until the store has replied.
      *
      * @param configuration the lock name and its times
      * @return the lock, or empty if it is held, also by this instance
@@ -146,22 +163,17 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
         long calledAt = terms.now();
         terms.check(configuration);
         LockRequest request = terms.request(configuration);
+        Function<LockRequest, Optional<Grant>> take =
+                next -> leases.take(next, configuration.getLockAtLeastFor(), calledAt);
         Optional<Grant> grant =
-                guard == null ? acquire(request) : acquire(guard, GrantRetry.first(request, guard.options()));
+                guard == null ? take.apply(request) : acquire(take, guard, GrantRetry.first(request, guard.options()));
         return grant.flatMap(granted -> start(granted, configuration, calledAt));
     }
 
-    /** A lease and the time of its arrival, from which {@code lockAtLeastFor} counts. */
-    private record Grant(Lease lease, long at) {}
-
-    private Optional<Grant> acquire(LockRequest request) {
-        return RunningJob.await("take", request.name(), locks.tryAcquire(request))
-                .map(lease -> new Grant(lease, terms.now()));
-    }
-
     /** Acquires again above the fence if the store of the locks has lost its token counter. (D4) */
-    private Optional<Grant> acquire(FencingGuard fence, GrantRetry attempt) {
-        Optional<Grant> grant = acquire(attempt.request());
+    private Optional<Grant> acquire(
+            Function<LockRequest, Optional<Grant>> take, FencingGuard fence, GrantRetry attempt) {
+        Optional<Grant> grant = take.apply(attempt.request());
         if (grant.isEmpty()) {
             return grant;
         }
@@ -173,7 +185,7 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
         } catch (LockException e) {
             releaseAfter(e, lease);
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-            return attempt.failed(attempt.advanceFailed(cause), again -> acquire(fence, again), last -> {
+            return attempt.failed(attempt.advanceFailed(cause), again -> acquire(take, fence, again), last -> {
                 throw e;
             });
         }
@@ -192,12 +204,16 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
                 }
             }
             Duration minimum = terms.rest(configuration.getLockAtLeastFor(), grant.at());
-            boolean isHeld = minimum.isZero() || RunningJob.keep(lease, minimum);
+            boolean isHeld = minimum.isZero() || leases.keep(lease, minimum);
             // Without keep-alive, a job runs even after lockAtMostFor, as it does with ShedLock's providers.
-            if (!isHeld || (terms.keepAlive() && !lease.isValid())) {
+            boolean isStartable = lease.isValid()
+                    || (!terms.keepAlive()
+                            && terms.rest(configuration.getLockAtMostFor(), calledAt)
+                                    .isZero());
+            if (!isHeld || !isStartable) {
                 throw new LockException("lock '" + lease.name() + "' was lost before its job started");
             }
-            return Optional.of(RunningJob.start(lease, old, terms).newLock());
+            return Optional.of(RunningJob.start(lease, old, terms, leases).newLock());
         } catch (RuntimeException | Error e) {
             releaseAfter(e, lease);
             if (old != null) {

@@ -32,20 +32,22 @@ final class RunningJob {
     final Lease lease;
     private final @Nullable OldLock old;
     private final JobTerms terms;
+    private final JobLeases leases;
     private final Thread thread = Thread.currentThread();
 
     // Guarded by this
     private boolean ended;
     private boolean interrupted;
 
-    private RunningJob(Lease lease, @Nullable OldLock old, JobTerms terms) {
+    private RunningJob(Lease lease, @Nullable OldLock old, JobTerms terms, JobLeases leases) {
         this.lease = lease;
         this.old = old;
         this.terms = terms;
+        this.leases = leases;
     }
 
-    static RunningJob start(Lease lease, @Nullable OldLock old, JobTerms terms) {
-        RunningJob job = new RunningJob(lease, old, terms);
+    static RunningJob start(Lease lease, @Nullable OldLock old, JobTerms terms, JobLeases leases) {
+        RunningJob job = new RunningJob(lease, old, terms, leases);
         List<RunningJob> jobs = jobsOfThisThread();
         jobs.add(job);
         store(jobs);
@@ -60,6 +62,14 @@ final class RunningJob {
                     + " inside the locked job, on its own thread");
         }
         return jobs.get(jobs.size() - 1);
+    }
+
+    static RunningJob named(String name) {
+        return jobsOfThisThread().stream()
+                .filter(job -> job.lease.name().equals(name))
+                .reduce((outer, inner) -> inner)
+                .orElseThrow(() -> new IllegalStateException("this thread does not hold lock '" + name
+                        + "' of a ReactiveLockProvider; call currentLease inside the locked job, on its own thread"));
     }
 
     private static List<RunningJob> jobsOfThisThread() {
@@ -89,11 +99,6 @@ final class RunningJob {
         } catch (RuntimeException e) {
             throw new LockException("could not " + action + " lock '" + name + "': " + e.getMessage(), e);
         }
-    }
-
-    /** Returns false if the lease is lost. */
-    static boolean keep(Lease lease, Duration minimum) {
-        return await("keep", lease.name(), lease.holdAtLeastFor(minimum)).orElseThrow();
     }
 
     SimpleLock newLock() {
@@ -138,7 +143,9 @@ final class RunningJob {
         boolean isHeld = lease.isValid()
                 && (old == null || old.extend(next))
                 && (terms.keepAlive() || lease.holdAtMostFor(terms.rest(next.getLockAtMostFor(), since)))
-                && keep(lease, terms.rest(next.getLockAtLeastFor(), since));
+                && await("extend", lease.name(), lease.renewFor(terms.leaseTime(next)))
+                        .orElseThrow()
+                && leases.keep(lease, terms.rest(next.getLockAtLeastFor(), since));
         if (!isHeld && old != null) {
             old.stopKeepAlive(); // ShedLock does not require an unlock after a refused extension
         }

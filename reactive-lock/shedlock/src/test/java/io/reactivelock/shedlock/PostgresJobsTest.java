@@ -190,6 +190,19 @@ class PostgresJobsTest {
         assertThat(runs(provider, job(name))).isFalse();
     }
 
+    @Test
+    @DisplayName("the old lock keeps the whole minimum after an extension, although usingDbTime counts from its start")
+    void minimumAfterAnExtension() {
+        SimpleLock lock = provider.alsoLock(oldProvider("new"))
+                .lock(job(name, ofHours(1), ofHours(1)))
+                .orElseThrow();
+        database.execute("UPDATE shedlock SET locked_at = locked_at - interval '20 min' WHERE name = '" + name + "'");
+        lock.extend(ofHours(1), ofMinutes(40)).orElseThrow().unlock();
+
+        assertThat(secondsLeftOfOldLock())
+                .isBetween(ofMinutes(30).toSeconds(), ofMinutes(40).toSeconds());
+    }
+
     private long secondsLeftOfOldLock() {
         return database.number("SELECT extract(epoch FROM lock_until - timezone('utc', now()))::bigint FROM shedlock"
                 + " WHERE name = '" + name + "'");

@@ -27,12 +27,17 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testkit.LockFault;
 import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.AbstractQueuedSynchronizer;
+import java.util.concurrent.locks.LockSupport;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -168,7 +173,7 @@ class ReactiveLockProviderTest {
             }
             time.advanceTimeBy(ofMinutes(1));
             if (end.equals("shutdown")) {
-                locks.close().block();
+                locks.close().subscribe();
             }
         });
         if (end.equals("unlock")) {
@@ -233,15 +238,129 @@ class ReactiveLockProviderTest {
         assertThat(network.calls(LockOperation.TRY_ACQUIRE)).isEqualTo(attempts);
     }
 
+    /** Runs an empty job on another thread, and lets the time pass only while that thread waits for a timer. */
+    private boolean runs(LockProvider instance, LockConfiguration job) {
+        CompletableFuture<Boolean> ran = new CompletableFuture<>();
+        Thread thread = new Thread(() -> {
+            try {
+                Optional<SimpleLock> lock = instance.lock(job);
+                lock.ifPresent(SimpleLock::unlock);
+                ran.complete(lock.isPresent());
+            } catch (RuntimeException e) {
+                ran.completeExceptionally(e);
+            }
+        });
+        thread.start();
+        long start = System.nanoTime();
+        while (!ran.isDone()) {
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Jobs.PATIENCE);
+            // The blocker of a latch shows its count, so a thread that was just woken does not count as waiting.
+            if (LockSupport.getBlocker(thread) instanceof AbstractQueuedSynchronizer latch
+                    && latch.toString().contains("State = 1")) {
+                time.advanceTimeBy(ofMillis(10));
+            } else {
+                LockSupport.parkNanos(10_000);
+            }
+        }
+        try {
+            return ran.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof LockException failure ? failure : e;
+        }
+    }
+
     @Test
-    @DisplayName("A4: throws a failure of the store, and leaves no lock")
+    @DisplayName("A4: throws a permanent failure of the store at once")
     void storeFails() {
-        network.next(LockOperation.TRY_ACQUIRE, LockFault.breakOff());
+        network.next(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.PERMANENT));
         assertThatThrownBy(() -> provider.lock(job("report")))
                 .isInstanceOf(LockException.class)
                 .hasCauseInstanceOf(LockBackendException.class);
         assertThatIllegalStateException().isThrownBy(ReactiveLockProvider::currentLease);
         assertThat(isFree()).isTrue();
+    }
+
+    @Test
+    @DisplayName("runs a due job after an outage, and throws if the outage lasts three reply timeouts")
+    void outage() {
+        network.next(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.TRANSIENT));
+        network.next(LockOperation.TRY_ACQUIRE, LockFault.breakOff());
+        assertThat(runs(provider, job("report"))).isTrue();
+
+        crash();
+        long start = time.now(TimeUnit.SECONDS);
+        assertThatThrownBy(() -> runs(provider, job("report"))).isInstanceOf(LockException.class);
+        assertThat(time.now(TimeUnit.SECONDS) - start).isEqualTo(30);
+    }
+
+    @Test
+    @DisplayName("A4: does not report its own unanswered try as another holder")
+    void unansweredTry() {
+        network.next(LockOperation.TRY_ACQUIRE, LockFault.breakOff());
+        network.always(LockOperation.RELEASE, LockFault.refuse(Kind.TRANSIENT));
+        network.always(LockOperation.LEAVE, LockFault.refuse(Kind.TRANSIENT));
+        assertThatThrownBy(() -> runs(provider, job("report"))).isInstanceOf(LockException.class);
+    }
+
+    @Test
+    @DisplayName("runs a job at a rate that equals lockAtLeastFor, although the store ends each minimum late")
+    void rateEqualsMinimum() {
+        network.always(LockOperation.TRY_ACQUIRE, LockFault.delayReply(ofMillis(20)));
+        network.always(LockOperation.RENEW, LockFault.delayRequest(ofMillis(30)));
+        for (int run = 0; run < 20; run++) {
+            time.advanceTimeTo(Instant.EPOCH.plusSeconds(60L * run).plusMillis(run % 2 * 40L));
+            assertThat(runs(provider, job("report", ofMinutes(10), ofMinutes(1))))
+                    .as("run %d", run)
+                    .isTrue();
+        }
+        time.advanceTimeBy(ofSeconds(59));
+        assertThat(runs(provider, job("report", ofMinutes(10), ofMinutes(1)))).isFalse();
+    }
+
+    @Test
+    @DisplayName("C12: gives the store the time of an extension, so that the lock outlasts an outage")
+    void extensionReachesTheStore() {
+        run(provider.withoutKeepAlive(), job("report", ofSeconds(4), ZERO), () -> {
+            LockExtender.extendActiveLock(ofMinutes(10), ZERO);
+            crash();
+            time.advanceTimeBy(ofMinutes(9));
+            assertThat(currentLease().isValid()).isTrue();
+            assertFreeAfter(ofMinutes(1));
+        });
+    }
+
+    @Test
+    @DisplayName("C13: keeps the lock of a running job after its client has closed, and frees it at the job's end")
+    void closedClient() {
+        run(provider, job("report", ofMinutes(1), ZERO), () -> {
+            CompletableFuture<Void> closed = locks.close().toFuture();
+            time.advanceTimeBy(ofHours(1));
+            assertThat(closed).isCompleted();
+            assertThat(isFree()).isFalse();
+        });
+        assertThat(isFree()).isTrue();
+    }
+
+    @Test
+    @DisplayName("B17: starts no job on a lease that was taken away, also without keep-alive")
+    void lostBeforeTheStart() {
+        LockProvider slowOld = job -> {
+            lose("report");
+            return Optional.of(() -> {});
+        };
+        assertThatThrownBy(() -> provider.withoutKeepAlive().alsoLock(slowOld).lock(job("report")))
+                .hasMessageContaining("lost before its job started");
+    }
+
+    @Test
+    @DisplayName("finds the lease of a job by its name, when ShedLock enters that job again inside another")
+    void enteredAgain() {
+        run(provider, job("a"), () -> {
+            Lease outer = currentLease();
+            run(provider, job("b"), () -> run(provider, job("a"), () -> assertThat(currentLease("a"))
+                    .isSameAs(outer)));
+            assertThatIllegalStateException().isThrownBy(() -> currentLease("b"));
+        });
     }
 
     @Test
