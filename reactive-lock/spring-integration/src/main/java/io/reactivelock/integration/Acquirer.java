@@ -3,6 +3,7 @@ package io.reactivelock.integration;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.internal.BlockingRequests;
 import io.reactivelock.fencing.FencingGuard;
 import java.time.Duration;
 import java.util.Optional;
@@ -11,6 +12,7 @@ import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
+import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /** The settings of a registry, and the order of a thread's first entry: the old lock, then the lease. */
@@ -66,18 +68,20 @@ final class Acquirer {
         return LockKey.of(template.name(), lockKey);
     }
 
-    /** The lease always renews, because {@code renewLock} may extend it. {@link Hold} ends it when its time is over. */
+    /** The lease always renews, so a lock can outlast the store's longest lease. {@link Hold} ends it in time. */
     LockRequest request(LockKey key, Duration ttl) {
-        LockRequest request = template.name(key.name()).leaseTime(ttl);
-        return request.renewalInterval().isPresent() ? request : request.renewalInterval(ttl.dividedBy(3));
+        Duration checked = LockRequest.of(key.name()).leaseTime(ttl).leaseTime();
+        Duration interval = template.renewalInterval().orElse(template.leaseTime().dividedBy(3));
+        return BlockingRequests.of(
+                template.name(key.name()), BlockingRequests.leaseTime(checked, locks.leaseTimes()), interval);
     }
 
     /** Returns empty if another holder has the lock at the deadline. Keeps nothing unless it returns a hold. */
-    Optional<Hold> acquire(LockKey key, LockRequest request, Wait wait) throws InterruptedException {
+    Optional<Hold> acquire(LockKey key, LockRequest request, Duration ttl, Wait wait) throws InterruptedException {
         if (old == null) {
-            return lease(request, wait).map(lease -> hold(lease, null, request));
+            return lease(request, wait).map(lease -> hold(lease, null, request, ttl));
         }
-        OldLock oldLock = OldLock.start(old, key, request, wait);
+        OldLock oldLock = OldLock.start(old, key, request, ttl, wait);
         Optional<Lease> lease = Optional.empty();
         try {
             if (!oldLock.awaitTaken()) {
@@ -92,23 +96,20 @@ final class Acquirer {
                 oldLock.abandon();
             }
         }
-        return lease.map(granted -> hold(granted, oldLock, request));
+        return lease.map(granted -> hold(granted, oldLock, request, ttl));
     }
 
     private Optional<Lease> lease(LockRequest request, Wait wait) throws InterruptedException {
         return new LeaseSearch(locks, guard, wait).find(request);
     }
 
-    private Hold hold(Lease lease, @Nullable OldLock oldLock, LockRequest request) {
+    private Hold hold(Lease lease, @Nullable OldLock oldLock, LockRequest request, Duration ttl) {
         if (oldLock != null) {
             oldLock.renewOnlyDuring(lease);
         }
-        Hold hold = new Hold(
-                lease,
-                oldLock,
-                request.waitTime(),
-                renewing ? null : locks.options().scheduler().orElseGet(Schedulers::parallel));
-        if (!hold.extend(request.leaseTime())) {
+        Scheduler clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
+        Hold hold = new Hold(lease, oldLock, request, renewing, clock);
+        if (!hold.start(ttl)) {
             hold.abandon();
             throw new CannotAcquireLockException("lock '" + lease.name() + "' was lost before the thread received it");
         }

@@ -2,7 +2,7 @@ package io.reactivelock.integration;
 
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /** The keys that threads hold or await. A key's state exists exactly that long, so no eviction can split it. */
@@ -11,15 +11,24 @@ final class KeyStates {
 
     /** The state of one key in this process. */
     static final class State {
-        /** Counts the entries, and keeps other local threads out even after the lease is lost. */
-        final ReentrantLock gate = new ReentrantLock(true);
+        /**
+         * Keeps other local threads out, even after the lease is lost. Unlike a lock, it can be opened for a thread
+         * that has died.
+         */
+        final Semaphore gate = new Semaphore(1, true);
+
+        private volatile @Nullable Thread owner;
 
         // Guarded by the gate
-        @Nullable
-        Hold hold;
+        private @Nullable Hold hold;
+        private int entries;
 
         // Guarded by the map's entry
         private int users;
+
+        boolean isOwn() {
+            return Thread.currentThread().equals(owner);
+        }
 
         Hold hold() {
             return Objects.requireNonNull(hold);
@@ -39,13 +48,50 @@ final class KeyStates {
         byName.computeIfPresent(key.name(), (name, state) -> --state.users == 0 ? null : state);
     }
 
+    /** Makes the current thread the owner. It must use the state, and have passed the gate. */
+    void own(LockKey key, State state, Hold hold) {
+        state.hold = hold;
+        state.entries = 1;
+        state.owner = Thread.currentThread();
+        hold.ifOrphaned(() -> disown(key, state));
+    }
+
+    void enterAgain(State state) {
+        state.entries++;
+    }
+
+    /** Ends one entry of the current thread, and its hold with the last entry. */
+    void exit(LockKey key) {
+        State state = owned(key);
+        if (--state.entries == 0) {
+            try {
+                state.hold().release();
+            } finally {
+                disown(key, state);
+            }
+        }
+    }
+
+    private void disown(LockKey key, State state) {
+        state.hold = null;
+        state.owner = null;
+        state.gate.release();
+        leave(key);
+    }
+
     State owned(LockKey key) {
-        State state = byName.get(key.name());
-        if (state == null || !state.gate.isHeldByCurrentThread()) {
-            throw new IllegalMonitorStateException(
-                    "thread '" + Thread.currentThread().getName() + "' does not hold lock '" + key.name() + "'");
+        State state = ownedOrNull(key);
+        if (state == null) {
+            throw new IllegalMonitorStateException("The current thread doesn't own a lock for: " + key.text()
+                    + " (thread '" + Thread.currentThread().getName() + "', lock '" + key.name() + "')");
         }
         return state;
+    }
+
+    @Nullable
+    State ownedOrNull(LockKey key) {
+        State state = byName.get(key.name());
+        return state != null && state.isOwn() ? state : null;
     }
 
     int size() {

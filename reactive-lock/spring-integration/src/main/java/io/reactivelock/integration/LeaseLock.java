@@ -4,12 +4,15 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.integration.KeyStates.State;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
+import org.jspecify.annotations.Nullable;
 import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.integration.support.locks.DistributedLock;
 
-/** The lock of one key. It has no state of its own: each entry counts as one user of the key in {@link KeyStates}. */
+/** The lock of one key. Its state is in {@link KeyStates}, for as long as a thread holds or awaits the key. */
 final class LeaseLock implements DistributedLock {
     private final Acquirer acquirer;
     private final KeyStates states;
@@ -58,64 +61,80 @@ final class LeaseLock implements DistributedLock {
     }
 
     private boolean enterUninterruptibly(Duration waitTime, Duration ttl) {
-        try {
-            return enter(Wait.of(waitTime, false), ttl);
-        } catch (InterruptedException e) {
-            throw new AssertionError("a wait that ignores interrupts was interrupted", e);
-        }
+        return Wait.uninterruptibly(waitTime, wait -> enter(wait, ttl));
     }
 
     private boolean enter(Wait wait, Duration ttl) throws InterruptedException {
         BlockingCalls.requireBlockingThread("A lock of LeaseLockRegistry");
         LockRequest request = acquirer.request(key, ttl);
-        State state = states.use(key);
-        boolean passedGate = false;
-        boolean held = false;
-        try {
-            passedGate = wait.enter(state.gate);
-            held = passedGate && hold(state, request, wait);
-            return held;
-        } finally {
-            if (!held) {
-                if (passedGate) {
-                    state.gate.unlock();
-                }
-                states.leave(key);
-            }
+        State own = states.ownedOrNull(key);
+        if (own == null) {
+            return enterFirst(request, ttl, wait);
         }
-    }
-
-    private boolean hold(State state, LockRequest request, Wait wait) throws InterruptedException {
-        if (state.hold == null) {
-            state.hold = acquirer.acquire(key, request, wait).orElse(null);
-            return state.hold != null;
-        }
-        if (!state.hold.extend(request.leaseTime())) {
+        if (!extend(own.hold(), request, ttl, wait)) {
             // After false, LockRegistryLeaderInitiator would never unlock, and so could never lead again.
             throw new CannotAcquireLockException(
                     "lock '" + key.name() + "' was lost while this thread held it; unlock it before you lock it again");
         }
+        states.enterAgain(own);
         return true;
+    }
+
+    private boolean enterFirst(LockRequest request, Duration ttl, Wait wait) throws InterruptedException {
+        State state = states.use(key);
+        boolean passedGate = false;
+        Optional<Hold> hold = Optional.empty();
+        try {
+            passedGate = wait.enter(state.gate);
+            if (passedGate) {
+                hold = acquirer.acquire(key, request, ttl, wait);
+            }
+        } finally {
+            if (hold.isEmpty()) {
+                if (passedGate) {
+                    state.gate.release();
+                }
+                states.leave(key);
+            }
+        }
+        hold.ifPresent(held -> states.own(key, state, held));
+        return hold.isPresent();
+    }
+
+    private boolean extend(Hold hold, LockRequest request, Duration ttl, Wait wait) throws InterruptedException {
+        try {
+            return hold.extend(ttl, request.leaseTime(), wait);
+        } catch (DataAccessResourceFailureException e) {
+            throw new CannotAcquireLockException("could not enter lock '" + key.name() + "' again", e);
+        }
+    }
+
+    void renew(Duration ttl) {
+        Duration leaseTime = acquirer.request(key, ttl).leaseTime();
+        Hold hold = states.owned(key).hold();
+        if (!Wait.uninterruptibly(Duration.ZERO, wait -> hold.extend(ttl, leaseTime, wait))) {
+            throw new IllegalStateException("Could not renew lock for: " + key.text() + "; it is lost, so unlock it");
+        }
     }
 
     @Override
     public void unlock() {
-        State state = states.owned(key);
-        try {
-            if (state.gate.getHoldCount() == 1) {
-                Hold ending = state.hold();
-                state.hold = null;
-                ending.release();
-            }
-        } finally {
-            state.gate.unlock();
-            states.leave(key);
-        }
+        states.exit(key);
     }
 
     @Override
     public Condition newCondition() {
         throw new UnsupportedOperationException("a distributed lock has no conditions");
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof LeaseLock that && states.equals(that.states) && key.equals(that.key);
+    }
+
+    @Override
+    public int hashCode() {
+        return key.hashCode();
     }
 
     @Override

@@ -5,8 +5,11 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
+import java.util.WeakHashMap;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
@@ -15,9 +18,9 @@ import org.springframework.scheduling.TaskScheduler;
 /**
  * A lock registry of Spring Integration on a {@link LockClient}. It is thread-safe, and does not close the client.
  *
- * <p>A lock is re-entrant and belongs to a thread. All locks that one registry returns for a key share that state. The
- * first entry acquires a lease, and the last {@code unlock} releases it. A time to live is the lease time. The lease
- * renews itself, unless the template has {@link LockRequest#withoutRenewal()}.
+ * <p>A lock is re-entrant and belongs to a thread. The first entry acquires a lease, each further entry renews it,
+ * and the last {@code unlock} releases it. A time to live is the lease time. The lease renews itself, unless the
+ * template has {@link LockRequest#withoutRenewal()}. A thread keeps its lock when the client closes.
  *
  * <p>The methods of a lock block, and may run on virtual threads. They throw:
  *
@@ -26,7 +29,8 @@ import org.springframework.scheduling.TaskScheduler;
  *   <li>{@link org.springframework.dao.CannotAcquireLockException} if a store fails during an acquire, or if the thread
  *       enters a lock again whose lease is lost;
  *   <li>{@link java.util.ConcurrentModificationException} from the last {@code unlock} after a loss;
- *   <li>{@link org.springframework.dao.DataAccessResourceFailureException} if a store does not confirm the release;
+ *   <li>{@link org.springframework.dao.DataAccessResourceFailureException} if a store does not confirm a release or
+ *       {@code renewLock};
  *   <li>{@link IllegalMonitorStateException} if a thread unlocks a lock that it does not hold.
  * </ul>
  *
@@ -36,6 +40,9 @@ public final class LeaseLockRegistry
         implements ExpirableLockRegistry<DistributedLock>, RenewableLockRegistry<DistributedLock> {
     private final Acquirer acquirer;
     private final KeyStates states = new KeyStates();
+
+    /** The locks that callers still refer to. Guarded by itself. */
+    private final Map<LeaseLock, WeakReference<LeaseLock>> obtained = new WeakHashMap<>();
 
     private LeaseLockRegistry(Acquirer acquirer) {
         this.acquirer = acquirer;
@@ -104,11 +111,24 @@ public final class LeaseLockRegistry
      * text, so {@code 42} and {@code "42"} share a lock. A hash replaces a text that does not fit into a lock name.
      *
      * @param lockKey a string, UUID, number, enum constant, character or boolean
-     * @return the lock, which stays usable for the life of the registry
+     * @return the same lock for the same text; it stays usable for the life of the registry
      * @throws IllegalArgumentException for another type, whose text could differ between instances
      */
     @Override
     public DistributedLock obtain(Object lockKey) {
+        LeaseLock created = lockOf(lockKey);
+        synchronized (obtained) {
+            LeaseLock known =
+                    obtained.computeIfAbsent(created, WeakReference::new).get();
+            if (known != null) {
+                return known;
+            }
+            obtained.put(created, new WeakReference<>(created)); // the known lock was collected just now
+            return created;
+        }
+    }
+
+    private LeaseLock lockOf(Object lockKey) {
         return new LeaseLock(acquirer, states, acquirer.key(lockKey));
     }
 
@@ -135,22 +155,19 @@ public final class LeaseLockRegistry
     }
 
     /**
-     * Checks that the current thread's lock is not lost. If the template turned renewal off, the lock then ends after
-     * the given time from now. Otherwise it lasts until {@code unlock} anyway. The call does not block, and does not
-     * change the lease time, for which the lock outlives a crashed process.
+     * Gives the current thread's lock a new time to live, and blocks until the store has confirmed it. The lock then
+     * outlasts an outage or a crash for that time. If the template turned renewal off, the lock also ends after it.
      *
      * @param lockKey the key
      * @param ttl the time to live, 10 ms to 365 days
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
      * @throws IllegalStateException if the lock is lost
+     * @throws org.springframework.dao.DataAccessResourceFailureException if the store does not confirm the time, unless
+     *     the lock renews itself and has at least that time to live already
      */
     @Override
     public void renewLock(Object lockKey, Duration ttl) {
-        LockKey key = acquirer.key(lockKey);
-        LockRequest request = acquirer.request(key, ttl);
-        if (!states.owned(key).hold().extend(request.leaseTime())) {
-            throw new IllegalStateException("lock '" + key.name() + "' is lost and cannot be renewed; unlock it");
-        }
+        lockOf(lockKey).renew(ttl);
     }
 
     /**

@@ -5,6 +5,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
@@ -35,14 +36,23 @@ final class OldLock {
     private final LockRequest request;
     private final Wait wait;
     private final CompletableFuture<Boolean> taken = new CompletableFuture<>();
-    private final Sinks.Empty<Void> stop = Sinks.empty();
+    private final Sinks.Many<Order> orders = Sinks.many().replay().latest();
     private final CompletableFuture<Boolean> unlocked = new CompletableFuture<>();
+    private volatile Duration ttl;
     private volatile long validUntil;
     private volatile boolean lost;
     private volatile @Nullable Lease lease;
 
+    /** A request of the holder to the lock's thread: a new time to live, or null for the end. */
+    private record Order(@Nullable Duration ttl, CompletableFuture<Boolean> done) {}
+
     private OldLock(
-            RenewableLockRegistry<? extends DistributedLock> registry, LockKey key, LockRequest request, Wait wait) {
+            RenewableLockRegistry<? extends DistributedLock> registry,
+            LockKey key,
+            LockRequest request,
+            Duration ttl,
+            Wait wait) {
+        this.ttl = ttl;
         this.registry = registry;
         this.key = key;
         this.request = request;
@@ -51,8 +61,12 @@ final class OldLock {
 
     /** Starts to take the lock. The caller must end with {@link #release} or {@link #abandon}. */
     static OldLock start(
-            RenewableLockRegistry<? extends DistributedLock> registry, LockKey key, LockRequest request, Wait wait) {
-        OldLock lock = new OldLock(registry, key, request, wait);
+            RenewableLockRegistry<? extends DistributedLock> registry,
+            LockKey key,
+            LockRequest request,
+            Duration ttl,
+            Wait wait) {
+        OldLock lock = new OldLock(registry, key, request, ttl, wait);
         Thread owner = new Thread(lock::run, "reactive-lock-old-registry");
         owner.setDaemon(true);
         owner.start();
@@ -79,6 +93,17 @@ final class OldLock {
         return !lost;
     }
 
+    /** Renews for a new time to live, and returns false if the old lock is lost. */
+    boolean extend(Duration next, Wait caller) throws InterruptedException {
+        Order order = new Order(next, new CompletableFuture<>());
+        orders.emitNext(order, Sinks.EmitFailureHandler.FAIL_FAST);
+        long limit = Math.min(request.waitTime().toNanos(), Math.min(validUntil - Wait.nanos(), next.toNanos()));
+        return caller.await(Mono.fromFuture(order.done(), true)
+                        .timeout(Duration.ofNanos(Math.max(1, limit)))
+                        .onErrorMap(e -> new DataAccessResourceFailureException("could not renew " + this, e)))
+                .orElseThrow();
+    }
+
     /** Unlocks, and returns false if the old registry reports a loss. */
     boolean release() {
         abandon();
@@ -90,7 +115,7 @@ final class OldLock {
 
     /** Ends the tries, or unlocks, without waiting. */
     void abandon() {
-        stop.emitEmpty(Sinks.EmitFailureHandler.FAIL_FAST);
+        orders.emitNext(new Order(null, new CompletableFuture<>()), Sinks.EmitFailureHandler.FAIL_FAST);
     }
 
     private void run() {
@@ -115,49 +140,75 @@ final class OldLock {
         while (true) {
             DistributedLock lock = registry.obtain(key.text());
             long before = Wait.nanos();
-            if (lock.tryLock(Duration.ZERO, request.leaseTime())) {
-                confirm(before);
+            if (lock.tryLock(Duration.ZERO, ttl)) {
+                confirm(before, ttl);
                 return lock;
             }
             Duration remaining = wait.remaining();
-            if (remaining.isZero() || stopsWithin(remaining.compareTo(BETWEEN_TRIES) < 0 ? remaining : BETWEEN_TRIES)) {
+            Duration pause = remaining.compareTo(BETWEEN_TRIES) < 0 ? remaining : BETWEEN_TRIES;
+            if (remaining.isZero() || orderWithin(pause).isPresent()) {
                 return null;
             }
         }
     }
 
     private void renewUntilStopped() {
-        Duration interval = request.renewalInterval().orElseThrow();
-        Duration pause = interval;
-        while (!stopsWithin(pause)) {
+        Duration pause = interval();
+        while (true) {
+            Order order = orderWithin(pause).orElseGet(() -> new Order(ttl, new CompletableFuture<>()));
+            Duration next = order.ttl();
+            if (next == null) {
+                return;
+            }
             Lease held = lease;
             if (isValid() && (held == null || held.isValid())) {
-                pause = renew() ? interval : interval.dividedBy(8);
+                pause = renew(next, order.done()) ? interval() : interval().dividedBy(8);
             } else {
+                order.done().complete(false);
                 pause = Wait.ENDLESS;
             }
         }
     }
 
-    private boolean renew() {
+    private Duration interval() {
+        Duration chosen = request.renewalInterval().orElseThrow();
+        return chosen.compareTo(ttl.dividedBy(3)) < 0 ? chosen : ttl.dividedBy(3);
+    }
+
+    private boolean renew(Duration next, CompletableFuture<Boolean> done) {
         long before = Wait.nanos();
+        if (next.compareTo(ttl) < 0) { // a shorter time can take effect without a reply
+            ttl = next;
+            validUntil = before + Math.min(validUntil - before, validityNanos(next));
+        }
         try {
-            registry.renewLock(key.text(), request.leaseTime());
+            registry.renewLock(key.text(), next);
             if (isValid()) {
-                confirm(before);
+                confirm(before, next);
             }
+            done.complete(isValid());
             return true;
         } catch (IllegalStateException refused) {
             lost = true;
             LOG.warn("Lost " + this, refused);
+            done.complete(false);
         } catch (RuntimeException e) {
             LOG.warn("Could not renew " + this + "; retrying while it is valid", e);
+            done.completeExceptionally(e);
         }
         return false;
     }
 
-    private void confirm(long before) {
-        validUntil = before + request.leaseTime().minus(request.driftMargin()).toNanos();
+    private void confirm(long before, Duration confirmed) {
+        ttl = confirmed;
+        validUntil = before + validityNanos(confirmed);
+    }
+
+    /** Leaves the same share for the drift of the clocks as the lease does. */
+    private long validityNanos(Duration time) {
+        double margin =
+                (double) request.driftMargin().toNanos() / request.leaseTime().toNanos();
+        return (long) (time.toNanos() * (1 - margin));
     }
 
     private void unlock(Lock lock) {
@@ -172,9 +223,11 @@ final class OldLock {
         }
     }
 
-    private boolean stopsWithin(Duration time) {
-        return BlockingCalls.awaitUninterruptibly(stop.asMono().thenReturn(true).timeout(time, Mono.empty()))
-                .isPresent();
+    private Optional<Order> orderWithin(Duration time) {
+        return BlockingCalls.awaitUninterruptibly(orders.asFlux()
+                .filter(order -> !order.done().isDone())
+                .next()
+                .timeout(time, Mono.empty()));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.reactivelock.integration;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import reactor.core.publisher.Mono;
@@ -16,6 +17,20 @@ record Wait(long deadline, boolean interruptible) {
     static Wait of(Duration time, boolean interruptible) {
         long nanos = Math.min(Math.max(0, TimeUnit.NANOSECONDS.convert(time)), ENDLESS.toNanos());
         return new Wait(nanos() + nanos, interruptible);
+    }
+
+    /** A step that waits. */
+    interface Call {
+        boolean within(Wait wait) throws InterruptedException;
+    }
+
+    /** Runs a call whose waits only keep an interrupt for later. */
+    static boolean uninterruptibly(Duration time, Call call) {
+        try {
+            return call.within(of(time, false));
+        } catch (InterruptedException e) {
+            throw new AssertionError("a wait that ignores interrupts was interrupted", e);
+        }
     }
 
     /** Reads the monotonic clock. */
@@ -32,14 +47,14 @@ record Wait(long deadline, boolean interruptible) {
     }
 
     /** A wait that ignores interrupts is either zero or endless, as in {@link Lock}. */
-    boolean enter(Lock gate) throws InterruptedException {
+    boolean enter(Semaphore gate) throws InterruptedException {
         if (interruptible) {
-            return gate.tryLock(remaining().toNanos(), TimeUnit.NANOSECONDS);
+            return gate.tryAcquire(remaining().toNanos(), TimeUnit.NANOSECONDS);
         }
         if (isOver()) {
-            return gate.tryLock();
+            return gate.tryAcquire();
         }
-        gate.lock();
+        gate.acquireUninterruptibly();
         return true;
     }
 

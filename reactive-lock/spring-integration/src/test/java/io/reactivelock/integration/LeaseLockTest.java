@@ -35,6 +35,8 @@ import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.integration.support.locks.DistributedLock;
@@ -161,6 +163,97 @@ class LeaseLockTest {
         time.advanceTimeBy(ofSeconds(100));
         assertThat(store.heldBy(NAME)).isPresent();
         expiring.unlock();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @ValueSource(strings = {"renewLock", "re-entry"})
+    @DisplayName("C12 gives the store a new time to live, so that the lock outlasts an outage, by")
+    void newTimeReachesTheStore(String call) {
+        LeaseLockRegistry manual =
+                LeaseLockRegistry.create(locks, LockRequest.of("app").withoutRenewal());
+        DistributedLock expiring = manual.obtain("key");
+        expiring.lock(ofSeconds(4));
+        if (call.equals("renewLock")) {
+            manual.renewLock("key", ofSeconds(600));
+        } else {
+            expiring.lock(ofSeconds(600));
+            expiring.unlock();
+        }
+        network.always(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
+        time.advanceTimeBy(ofSeconds(500));
+
+        assertThat(store.remaining(NAME)).isEqualTo(ofSeconds(100));
+        expiring.unlock();
+        assertThat(store.heldBy(NAME)).isEmpty();
+    }
+
+    @Test
+    @DisplayName("asks the store at each re-entry, so that a leader's heartbeat finds a lost key")
+    void reentryFindsALoss() {
+        lock.lock();
+        store.steal(NAME);
+        assertThatThrownBy(lock::tryLock).isInstanceOf(CannotAcquireLockException.class);
+        assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
+    }
+
+    @Test
+    @DisplayName("is entered again during an outage, but reports a longer time to live that the store lacks")
+    void reentryInAnOutage() throws Exception {
+        network.always(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
+        Worker<?> holder = Worker.start(() -> {
+            lock.lock(ofSeconds(6_000));
+            assertThat(lock.tryLock(Duration.ZERO, ofSeconds(6_000))).isTrue();
+            lock.unlock();
+            assertThatThrownBy(() -> lock.lock(ofSeconds(9_000))).isInstanceOf(CannotAcquireLockException.class);
+            assertThatThrownBy(() -> registry.renewLock("key", ofSeconds(9_000)))
+                    .isInstanceOf(DataAccessResourceFailureException.class);
+            lock.unlock();
+            return true;
+        });
+        until(() -> {
+            if (holder.thread().getState() == Thread.State.WAITING) {
+                time.advanceTimeBy(ofSeconds(1));
+            }
+            return holder.task().isDone();
+        });
+        holder.result();
+    }
+
+    @Test
+    @DisplayName("C13 keeps its lease after the client has closed, until the unlock")
+    void closedClient() {
+        lock.lock();
+        locks.close().subscribe();
+        time.advanceTimeBy(ofSeconds(100));
+        assertThat(store.heldBy(NAME)).isPresent();
+        lock.unlock();
+        assertThat(store.heldBy(NAME)).isEmpty();
+    }
+
+    @Test
+    @DisplayName("ends a time to live after its thread has died, also for the threads of this registry")
+    void deadThread() throws Exception {
+        Worker<Boolean> forgetful = Worker.start(() -> lock.tryLock() && lock.tryLock());
+        assertThat(forgetful.result()).isTrue();
+        forgetful.thread().join();
+        time.advanceTimeBy(ofSeconds(30));
+        assertThat(canTake(lock)).isFalse();
+
+        time.advanceTimeBy(ofSeconds(1));
+        assertThat(canTake(lock)).isTrue();
+    }
+
+    @Test
+    @DisplayName("B15 ends at maxHold, whatever time to live it gets")
+    void maxHold() {
+        LeaseLockRegistry limited = LeaseLockRegistry.create(
+                locks, LockRequest.of("app").withoutRenewal().maxHold(ofSeconds(50)));
+        limited.obtain("key").lock();
+        time.advanceTimeBy(ofSeconds(20));
+        limited.renewLock("key", ofSeconds(600));
+        time.advanceTimeBy(ofSeconds(30));
+        assertThat(store.heldBy(NAME)).isEmpty();
+        assertThatThrownBy(limited.obtain("key")::unlock).isInstanceOf(ConcurrentModificationException.class);
     }
 
     @Test

@@ -116,7 +116,7 @@ class RolloutTest {
         until(() -> oldLockLastsOverAMinute(kind));
 
         deleteOldLock(kind);
-        until(() -> isLost(registry));
+        until(() -> isLost(registry, PATIENCE));
         assertThatThrownBy(lock::tryLock).isInstanceOf(CannotAcquireLockException.class);
         Lease lease = registry.lease("key");
         assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
@@ -168,6 +168,19 @@ class RolloutTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    @DisplayName("gives the old lock the time of renewLock before that call returns")
+    void renewLock(Old kind) {
+        LeaseLockRegistry registry = migrating(kind);
+        Lock lock = registry.obtain("key");
+        registry.obtain("key").lock(Duration.ofSeconds(59));
+        assertThat(oldLockLastsOverAMinute(kind)).isFalse();
+        registry.renewLock("key", Duration.ofMinutes(10));
+        assertThat(oldLockLastsOverAMinute(kind)).isTrue();
+        lock.unlock();
+    }
+
     @Test
     @DisplayName("survives a failed renewal of the old lock")
     void failedRenewal() {
@@ -194,7 +207,7 @@ class RolloutTest {
                 withRenewal(template.leaseTime(Duration.ofSeconds(5)), reply::acquireUninterruptibly);
         Lock lock = registry.obtain("key");
         lock.lock();
-        until(() -> isLost(registry));
+        until(() -> isLost(registry, Duration.ofSeconds(5)));
         reply.release(1_000);
         assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
     }
@@ -214,9 +227,9 @@ class RolloutTest {
         old.unlock();
     }
 
-    private static boolean isLost(LeaseLockRegistry registry) {
+    private static boolean isLost(LeaseLockRegistry registry, Duration ttl) {
         try {
-            registry.renewLock("key");
+            registry.renewLock("key", ttl);
             return false;
         } catch (IllegalStateException lost) {
             return true;
