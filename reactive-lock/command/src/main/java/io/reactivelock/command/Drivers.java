@@ -1,212 +1,198 @@
 package io.reactivelock.command;
 
-import io.lettuce.core.RedisClient;
-import io.lettuce.core.RedisURI;
-import io.lettuce.core.cluster.RedisClusterClient;
-import io.lettuce.core.cluster.RedisClusterURIUtil;
-import io.r2dbc.pool.ConnectionPool;
-import io.r2dbc.pool.ConnectionPoolConfiguration;
-import io.r2dbc.spi.ConnectionFactories;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.mongodb.ConnectionString;
+import com.mongodb.MongoClientSettings;
+import com.mongodb.reactivestreams.client.MongoClient;
+import com.mongodb.reactivestreams.client.MongoClients;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.fencing.FencingGuard;
-import io.reactivelock.fencing.mysql.MySqlFencingGuard;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.fencing.redis.RedisFencingGuard;
 import io.reactivelock.mongodb.MongoLockBackend;
-import io.reactivelock.mysql.MySqlLockBackend;
-import io.reactivelock.postgresql.PostgresLockBackend;
-import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.zookeeper.ZooKeeperLockBackend;
-import java.net.URI;
-import java.time.Duration;
-import java.util.Arrays;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URLEncoder;
+import java.net.UnknownHostException;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ConnectStringParser;
+import org.apache.zookeeper.client.StaticHostProvider;
+import org.apache.zookeeper.client.ZKClientConfig;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** Opens backends and guards by URL. Each driver has its own nested class, so that the JVM loads no other driver. */
+/**
+ * Opens backends and guards by address. Each driver has its own class, so that the JVM loads no other driver. An
+ * address that a driver cannot honour throws {@link IllegalArgumentException}.
+ */
 final class Drivers {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
     private Drivers() {}
 
     static Opened<LockBackend> backend(Address address, @Nullable String prefix) {
-        return switch (address.scheme()) {
-            case "redis", "rediss", "redis-sentinel", "rediss-sentinel" -> Redis.backend(address, prefix);
-            case "redis-cluster", "rediss-cluster" -> Cluster.backend(address, prefix);
-            case "postgresql", "postgres" -> Postgres.backend(withoutPrefix(address, prefix));
-            case "mysql", "mariadb" -> MySql.backend(withoutPrefix(address, prefix));
-            case "etcd", "etcds" -> Etcd.backend(address, prefix);
-            case "zookeeper" -> ZooKeeper.backend(withoutPrefix(address, prefix));
-            case "mongodb", "mongodb+srv" -> Mongo.backend(withoutPrefix(address, prefix));
-            default ->
-                throw Failure.usage("the store must be redis://, redis-sentinel://, redis-cluster://, postgresql://,"
-                        + " mysql://, mariadb://, etcd://, zookeeper:// or mongodb://, but was " + address.scheme()
-                        + "://");
+        if (prefix != null && !address.kind().isRedis() && address.kind() != StoreKind.ETCD) {
+            throw Failure.usage("only Redis and etcd have a key prefix, but the store is " + address);
+        }
+        return switch (address.kind()) {
+            case REDIS, SENTINEL, CLUSTER -> RedisDriver.backend(address, prefix);
+            case POSTGRESQL, MYSQL, MARIADB -> SqlDriver.backend(address);
+            case ETCD -> Etcd.backend(address, prefix);
+            case ZOOKEEPER -> Keeper.backend(address);
+            case MONGODB -> Mongo.backend(address);
         };
     }
 
     static Opened<FencingGuard> guard(Address address) {
-        return switch (address.scheme()) {
-            case "redis", "rediss", "redis-sentinel", "rediss-sentinel" -> Redis.guard(address);
-            case "redis-cluster", "rediss-cluster" -> Cluster.guard(address);
-            case "postgresql", "postgres" -> Postgres.guard(address);
-            case "mysql", "mariadb" -> MySql.guard(address);
-            default ->
-                throw Failure.usage("the fence must be postgresql://, mysql://, mariadb://, redis://, redis-sentinel://"
-                        + " or redis-cluster://, but was " + address.scheme() + "://");
-        };
-    }
-
-    private static Address withoutPrefix(Address address, @Nullable String prefix) {
-        if (prefix != null) {
-            throw Failure.usage("only Redis and etcd have a key prefix, but the store is " + address);
+        if (!address.kind().isRedis() && !address.kind().isSql()) {
+            throw Failure.usage("the fence must be postgresql://, mysql://, mariadb://, redis://, redis-sentinel://"
+                    + " or redis-cluster://, but was " + address.scheme() + "://");
         }
-        return address;
-    }
-
-    private static Opened<LockBackend> withoutSchema(LockBackend backend) {
-        return new Opened<>(backend, Mono.empty(), Mono.defer(backend::close));
-    }
-
-    private static final class Redis {
-        static Opened<LockBackend> backend(Address address, @Nullable String prefix) {
-            RedisLockBackend backend = RedisLockBackend.create(address.url());
-            return withoutSchema(prefix == null ? backend : backend.keyPrefix(prefix));
-        }
-
-        static Opened<FencingGuard> guard(Address address) {
-            RedisURI uri = RedisURI.create(address.url());
-            uri.setTimeout(TIMEOUT);
-            RedisClient client = RedisClient.create(uri);
-            Mono<Void> close = Mono.fromFuture(() -> client.shutdownAsync(0, 2, TimeUnit.SECONDS));
-            try {
-                return new Opened<>(RedisFencingGuard.create(client.connect().reactive()), Mono.empty(), close);
-            } catch (RuntimeException e) {
-                close.block();
-                throw e;
-            }
-        }
-    }
-
-    private static final class Cluster {
-        static Opened<LockBackend> backend(Address address, @Nullable String prefix) {
-            RedisClusterClient client = client(address);
-            RedisLockBackend plain = RedisLockBackend.create(client);
-            LockBackend backend = prefix == null ? plain : plain.keyPrefix(prefix);
-            return new Opened<>(
-                    backend, Mono.empty(), Mono.defer(backend::close).then(close(client)));
-        }
-
-        static Opened<FencingGuard> guard(Address address) {
-            RedisClusterClient client = client(address);
-            try {
-                return new Opened<>(RedisFencingGuard.create(client.connect().reactive()), Mono.empty(), close(client));
-            } catch (RuntimeException e) {
-                close(client).block();
-                throw e;
-            }
-        }
-
-        private static RedisClusterClient client(Address address) {
-            List<RedisURI> seeds =
-                    RedisClusterURIUtil.toRedisURIs(URI.create(address.url().replaceFirst("-cluster", "")));
-            seeds.forEach(seed -> seed.setTimeout(TIMEOUT));
-            return RedisClusterClient.create(seeds);
-        }
-
-        private static Mono<Void> close(RedisClusterClient client) {
-            return Mono.fromFuture(() -> client.shutdownAsync(0, 2, TimeUnit.SECONDS));
-        }
-    }
-
-    private static final class Postgres {
-        static Opened<LockBackend> backend(Address address) {
-            ConnectionPool pool = Pools.open("postgresql", address);
-            PostgresLockBackend backend = PostgresLockBackend.create(pool);
-            return new Opened<>(
-                    backend,
-                    Mono.defer(backend::createSchema),
-                    Mono.defer(backend::close).then(Mono.defer(pool::disposeLater)));
-        }
-
-        static Opened<FencingGuard> guard(Address address) {
-            ConnectionPool pool = Pools.open("postgresql", address);
-            R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
-            return new Opened<>(guard, Mono.defer(guard::createSchema), Mono.defer(pool::disposeLater));
-        }
-    }
-
-    /** Each scheme has its own driver, which takes the options that the users of that server know. */
-    private static final class MySql {
-        static Opened<LockBackend> backend(Address address) {
-            ConnectionPool pool = pool(address);
-            MySqlLockBackend backend = MySqlLockBackend.create(pool);
-            return new Opened<>(
-                    backend,
-                    Mono.defer(backend::createSchema),
-                    Mono.defer(backend::close).then(Mono.defer(pool::disposeLater)));
-        }
-
-        static Opened<FencingGuard> guard(Address address) {
-            ConnectionPool pool = pool(address);
-            R2dbcFencingGuard guard = MySqlFencingGuard.create(pool);
-            return new Opened<>(guard, Mono.defer(guard::createSchema), Mono.defer(pool::disposeLater));
-        }
-
-        private static ConnectionPool pool(Address address) {
-            if (address.path().length() < 2) {
-                throw Failure.usage(
-                        "the URL must name its database, as in " + address.scheme() + "://USER@HOST/DATABASE");
-            }
-            return Pools.open(address.scheme(), address);
-        }
-    }
-
-    private static final class Pools {
-        static ConnectionPool open(String driver, Address address) {
-            if (address.user().isEmpty()) {
-                throw Failure.usage("the URL must name its user, as in " + driver + "://USER@HOST/DATABASE");
-            }
-            String url =
-                    "r2dbc:" + driver + address.url().substring(address.scheme().length());
-            return new ConnectionPool(ConnectionPoolConfiguration.builder(ConnectionFactories.get(url))
-                    .initialSize(0)
-                    .maxSize(4)
-                    .maxIdleTime(Duration.ofMinutes(1))
-                    .maxCreateConnectionTime(TIMEOUT)
-                    .build());
-        }
+        return address.kind().isRedis() ? RedisDriver.guard(address) : SqlDriver.guard(address);
     }
 
     private static final class Etcd {
+        private static final int PING_SECONDS = 10;
+
         static Opened<LockBackend> backend(Address address, @Nullable String prefix) {
-            String protocol = address.scheme().equals("etcds") ? "https://" : "http://";
-            EtcdLockBackend backend =
-                    EtcdLockBackend.create(Arrays.stream(address.hosts().split(",", -1))
-                            .map(host -> protocol + host)
-                            .toArray(String[]::new));
-            if (!address.login().isEmpty()) {
+            if (!address.database().isEmpty()) {
+                throw new IllegalArgumentException("an etcd URL has no path; set a key prefix with --prefix");
+            }
+            if (address.hostList().contains("_")) {
+                throw new IllegalArgumentException("gRPC takes no _ in a host name; use an alias or an IP address");
+            }
+            List<ManagedChannel> channels = address.tls().isOn() ? secureChannels(address) : List.of();
+            EtcdLockBackend backend = channels.isEmpty()
+                    ? EtcdLockBackend.create(address.hosts().stream()
+                            .map(host -> "http://" + host)
+                            .toArray(String[]::new))
+                    : EtcdLockBackend.create(channels);
+            if (!address.user().isEmpty()) {
                 backend = backend.credentials(address.user(), address.password());
             }
-            return withoutSchema(prefix == null ? backend : backend.keyPrefix(prefix));
+            return Opened.withoutSchema(
+                    prefix == null ? backend : backend.keyPrefix(prefix),
+                    Mono.fromRunnable(() -> channels.forEach(ManagedChannel::shutdown)));
+        }
+
+        private static List<ManagedChannel> secureChannels(Address address) {
+            Certificates certificates = Certificates.of(address.tls());
+            TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder();
+            tls.trustManager(certificates.trust());
+            if (certificates.keys() != null) {
+                tls.keyManager(certificates.keys());
+            }
+            return address.hosts().stream()
+                    .map(host -> Grpc.newChannelBuilderForAddress(host.name(), host.port(), tls.build())
+                            .maxInboundMessageSize(Integer.MAX_VALUE)
+                            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+                            .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
+                            .build())
+                    .toList();
         }
     }
 
-    private static final class ZooKeeper {
+    private static final class Keeper {
         static Opened<LockBackend> backend(Address address) {
-            if (!address.login().isEmpty()) {
-                throw Failure.usage("a ZooKeeper URL takes no login; configure SASL with RLOCK_JAVA_OPTIONS");
+            if (!address.user().isEmpty() || !address.password().isEmpty()) {
+                throw new IllegalArgumentException(
+                        "a ZooKeeper URL takes no login; configure SASL with RLOCK_JAVA_OPTIONS");
             }
-            return withoutSchema(ZooKeeperLockBackend.create(address.hosts() + address.path()));
+            String servers = address.hostList() + (address.database().isEmpty() ? "" : "/" + address.database());
+            if (!address.tls().isOn()) {
+                return Opened.withoutSchema(ZooKeeperLockBackend.create(servers), Mono.empty());
+            }
+            ZKClientConfig config = secure(address.tls());
+            List<InetSocketAddress> members = new ConnectStringParser(servers).getServerAddresses();
+            return Opened.withoutSchema(
+                    ZooKeeperLockBackend.create((timeout, watcher) -> new ZooKeeper(
+                            servers,
+                            timeout,
+                            watcher,
+                            false,
+                            new StaticHostProvider(members, Keeper::resolve),
+                            config)),
+                    Mono.empty());
+        }
+
+        /** Keeps the host as written. For an IP address, the client would verify the name of a reverse look-up. */
+        private static InetAddress[] resolve(String host) throws UnknownHostException {
+            InetAddress[] found = InetAddress.getAllByName(host);
+            for (int i = 0; i < found.length; i++) {
+                found[i] = InetAddress.getByAddress(host, found[i].getAddress());
+            }
+            return found;
+        }
+
+        /** ZooKeeper's client takes files in place of managers. */
+        private static ZKClientConfig secure(Tls tls) {
+            if (tls.key() != null && !tls.key().equals(tls.cert())) {
+                throw new IllegalArgumentException("ZooKeeper takes no sslkey; put the key into the file of sslcert");
+            }
+            // The client would only log a bad file, at each attempt to connect.
+            var unused = Certificates.of(tls);
+            ZKClientConfig config = new ZKClientConfig();
+            config.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
+            config.setProperty(
+                    ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
+            config.setProperty("zookeeper.ssl.hostnameVerification", "true");
+            if (tls.ca() != null) {
+                config.setProperty("zookeeper.ssl.trustStore.location", tls.ca());
+                config.setProperty("zookeeper.ssl.trustStore.type", "PEM");
+            }
+            if (tls.cert() != null) {
+                config.setProperty("zookeeper.ssl.keyStore.location", tls.cert());
+                config.setProperty("zookeeper.ssl.keyStore.type", "PEM");
+            }
+            if (tls.keyPassword() != null) {
+                config.setProperty("zookeeper.ssl.keyStore.password", tls.keyPassword());
+            }
+            return config;
         }
     }
 
     private static final class Mongo {
+        private static final int SECONDS = 5;
+
         static Opened<LockBackend> backend(Address address) {
-            return withoutSchema(MongoLockBackend.create(address.url()));
+            Tls tls = address.tls();
+            StringJoiner query = new StringJoiner("&", "?", "").add("tls=" + tls.isOn());
+            address.parameters().forEach((name, value) -> query.add(name + "=" + encode(value)));
+            String login =
+                    encode(address.user()) + (address.password().isEmpty() ? "" : ":") + encode(address.password());
+            String url = address.scheme() + "://" + (login.isEmpty() ? "" : login + "@") + address.hostList() + "/"
+                    + encode(address.database()) + query;
+            if (!tls.isOn()) {
+                return Opened.withoutSchema(MongoLockBackend.create(url), Mono.empty());
+            }
+            SSLContext context = Certificates.of(tls).context();
+            boolean single = address.hosts().size() == 1
+                    && !address.scheme().endsWith("+srv")
+                    && !address.parameters().containsKey("replicaSet");
+            // A connection string cannot name certificates, so the backend gets a client with the limits that it needs.
+            MongoClient client = MongoClients.create(MongoClientSettings.builder()
+                    .applyToClusterSettings(cluster -> cluster.serverSelectionTimeout(SECONDS, TimeUnit.SECONDS))
+                    .applyToSocketSettings(socket ->
+                            socket.connectTimeout(SECONDS, TimeUnit.SECONDS).readTimeout(SECONDS, TimeUnit.SECONDS))
+                    .applyToConnectionPoolSettings(
+                            pool -> pool.maxConnectionLifeTime(single ? SECONDS : 0, TimeUnit.SECONDS))
+                    .applyConnectionString(new ConnectionString(url))
+                    .applyToSslSettings(ssl -> ssl.context(context).invalidHostNameAllowed(!tls.checksHost()))
+                    .build());
+            String database = address.database().isEmpty() ? "reactive_lock" : address.database();
+            return Opened.withoutSchema(
+                    MongoLockBackend.create(client.getDatabase(database).getCollection("locks")),
+                    Mono.fromRunnable(client::close));
+        }
+
+        private static String encode(String text) {
+            return URLEncoder.encode(text, UTF_8).replace("+", "%20");
         }
     }
 }

@@ -16,8 +16,6 @@ import reactor.core.publisher.Mono;
 
 /** The steps of {@code rlock run}: acquire, advance the fence, run the program, release. A leader repeats them. */
 final class Job {
-    private static final Duration CONNECT_TIME = Duration.ofSeconds(30);
-    private static final Duration ADVANCE_TIME = Duration.ofSeconds(60);
     private static final Duration RELEASE_TIME = Duration.ofSeconds(5);
     private static final Duration CAMPAIGN_PAUSE = Duration.ofSeconds(1);
 
@@ -52,7 +50,7 @@ final class Job {
             return lead();
         }
         // A waiting acquire would retry an unreachable store without a word, and connecting would use up a short wait.
-        inbox.await(locks.connect().timeout(CONNECT_TIME, Mono.error(this::silence)));
+        inbox.await(Patience.FOR_STORE.await(locks.connect()));
         Optional<Lease> lease = acquireFenced();
         if (lease.isEmpty()) {
             // With -E 0, a held lock is the normal case, and cron would mail each message.
@@ -69,7 +67,7 @@ final class Job {
         String lastFailure = "";
         while (true) {
             try {
-                inbox.await(locks.connect().timeout(CONNECT_TIME, Mono.error(this::silence)));
+                inbox.await(Patience.FOR_STORE.await(locks.connect()));
                 Supervision.Outcome outcome = runUnder(acquireFenced().orElseThrow());
                 if (outcome.loss() == null || outcome.askedToEnd() || outcome.timedOut()) {
                     return exitCode(outcome);
@@ -86,18 +84,14 @@ final class Job {
         }
     }
 
-    private LockBackendException silence() {
-        String message = "the store did not reply within " + RunOptions.text(CONNECT_TIME);
-        return new LockBackendException("", LockBackendException.Kind.TRANSIENT, message, null);
-    }
-
     /** Repeats the acquire above the fence if the store has lost its token counter. (D4) */
     private Optional<Lease> acquireFenced() {
         LockRequest request = options.request();
         Optional<Lease> lease = acquire(request, options.tryOnce());
         for (int grants = 1; guard != null && lease.isPresent(); grants++) {
             try {
-                advance(guard, lease.get());
+                inbox.await(Patience.FOR_GUARD.await(
+                        guard.advance(lease.get().name(), lease.get().token())));
                 break;
             } catch (RuntimeException e) {
                 release(lease.get());
@@ -122,14 +116,6 @@ final class Job {
         }
         Mono<Lease> attempt = locks.acquire(request).onErrorComplete(LockTimeoutException.class);
         return inbox.await(options.waitsForever() ? attempt.repeat().next() : attempt);
-    }
-
-    private void advance(FencingGuard fence, Lease lease) {
-        Mono<Void> silence = Mono.error(() -> new FencingGuardException(
-                FencingGuardException.Kind.UNKNOWN,
-                "the guard did not reply within " + RunOptions.text(ADVANCE_TIME),
-                null));
-        inbox.await(fence.advance(lease.name(), lease.token()).timeout(ADVANCE_TIME, silence));
     }
 
     private Supervision.Outcome runUnder(Lease lease) {

@@ -52,7 +52,7 @@ final class ListCommand implements Command {
         String prefix = arguments.operands(0, 1, this).stream().findFirst().orElse("");
         int limit = arguments.number(LIMIT, 1, MAX_LIMIT).orElse(DEFAULT_LIMIT);
         Optional<Duration> least = arguments.duration(LONGER);
-        LockOperations operations = LockOperations.create(stores.backend());
+        LockOperations operations = LockOperations.create(stores.awaitBackend());
 
         TreeSet<FoundLock> rows = new TreeSet<>(URGENCY);
         Map<FoundLock.Key, FoundLock> kept = new HashMap<>();

@@ -7,8 +7,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Mono;
@@ -21,7 +24,6 @@ final class Stores {
     static final Option FENCE = Option.valued("--fence", "URL", "the guard's storage, or @FILE; default: $RLOCK_FENCE");
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
-    private static final int PING_SECONDS = 20;
     private static final int MAX_CAUSES = 5;
 
     private final @Nullable Address store;
@@ -68,6 +70,14 @@ final class Stores {
         return backend;
     }
 
+    /** Returns the backend once the store replies. A refusal is a reply: an operator can lack the right to ping. */
+    LockBackend awaitBackend() {
+        Patience.FOR_STORE
+                .await(backend().ping().onErrorComplete(failure -> !Patience.mayPass(failure)))
+                .block();
+        return backend();
+    }
+
     boolean hasGuard() {
         return fence != null;
     }
@@ -82,7 +92,7 @@ final class Stores {
 
     /** Returns the operator's view of the store, with the guard if one is given. */
     LockOperations operations() {
-        LockOperations operations = LockOperations.create(backend());
+        LockOperations operations = LockOperations.create(awaitBackend());
         return guard().map(operations::guard).orElse(operations);
     }
 
@@ -90,14 +100,13 @@ final class Stores {
     void createSchemas() {
         backend();
         guard();
+        awaitBackend();
         opened.forEach(it -> it.createSchema().block());
     }
 
     /** Fails unless the store replies. */
     void ping() {
-        Mono<Void> silence = Mono.error(
-                () -> new Failure(Exit.UNAVAILABLE, address() + " did not reply within " + PING_SECONDS + "s"));
-        backend().ping().timeout(Duration.ofSeconds(PING_SECONDS), silence).block();
+        Patience.FOR_STORE.await(backend().ping()).block();
     }
 
     private <T> T open(Address address, Supplier<Opened<T>> driver) {
@@ -118,13 +127,29 @@ final class Stores {
     String describe(Throwable failure) {
         StringBuilder text = new StringBuilder();
         Throwable cause = Exceptions.unwrap(failure);
+        // A backend's advice for a failed connection would mislead here.
+        Optional<Throwable> tls = Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
+                .limit(2 * MAX_CAUSES)
+                .filter(SSLException.class::isInstance)
+                .findFirst();
+        if (tls.isPresent()) {
+            text.append("TLS failed; check sslmode, sslrootcert and sslcert: ");
+            cause = tls.get();
+        }
         for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
             String message = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
             if (text.indexOf(message) < 0) {
                 text.append(i == 0 ? "" : ": ").append(message);
             }
         }
-        String line = text.toString().replace("run createSchema()", "run rlock init");
+        String line = text.toString().replace('\n', ' ').replace("run createSchema()", "run rlock init");
+        boolean plain = Stream.of(store, fence)
+                .anyMatch(it -> it != null && it.kind().isSql() && !it.tls().isOn());
+        return hideSecrets(
+                plain && line.contains("Access denied") ? line + "; if the user needs TLS, add sslmode" : line);
+    }
+
+    String hideSecrets(String line) {
         String hidden = store == null ? line : store.hideSecrets(line);
         return fence == null ? hidden : fence.hideSecrets(hidden);
     }

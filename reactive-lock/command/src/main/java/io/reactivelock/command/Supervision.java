@@ -151,8 +151,8 @@ final class Supervision {
                 nextSearch = System.nanoTime() + Math.min(waited.toNanos() / 4, LONGEST_SEARCH_PAUSE.toNanos());
                 if (!announced && waited.compareTo(SILENT_WAIT) >= 0) {
                     announced = true;
-                    terminal.say("the program has exited; keeping the lock for its processes "
-                            + String.join(", ", pids) + "; --end-leftovers would end them");
+                    terminal.say("the program has exited; keeping the lock for its processes " + String.join(", ", pids)
+                            + "; --end-leftovers would end them");
                 }
             }
             passSignalsOn(program, watchdog);

@@ -45,7 +45,7 @@ final class WatchCommand implements Command {
         String prefix =
                 arguments.operands(exact ? 1 : 0, 1, this).stream().findFirst().orElse("");
         Duration interval = arguments.duration(INTERVAL).orElse(Duration.ofSeconds(1));
-        LockOperations operations = LockOperations.create(stores.backend());
+        LockOperations operations = LockOperations.create(stores.awaitBackend());
         Flux<FoundLock> look = exact ? FoundLock.named(operations, prefix) : FoundLock.startingWith(operations, prefix);
         LockChanges changes = new LockChanges(operations, arguments.has(Main.JSON), terminal.out());
 

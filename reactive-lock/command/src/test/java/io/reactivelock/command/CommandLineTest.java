@@ -96,8 +96,8 @@ class CommandLineTest {
     @Test
     @DisplayName("reads a URL from a file, and removes its passwords from a driver's message")
     void readsUrlFromFile(@TempDir Path folder) throws IOException {
-        Path file =
-                Files.writeString(folder.resolve("url"), "postgresql://me:a%40b+c@h:1,[::1]:2/shop?sslPassword=key\n");
+        Path file = Files.writeString(
+                folder.resolve("url"), "postgresql://me:a%40b+c@h:1,[::1]:2/shop?sslCert=c&sslPassword=key\n");
 
         Address address = Address.parse("@" + file, "--store");
 

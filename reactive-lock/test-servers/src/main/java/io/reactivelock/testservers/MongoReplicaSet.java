@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.bson.Document;
 import reactor.core.publisher.Mono;
 
@@ -45,7 +46,7 @@ public final class MongoReplicaSet implements AutoCloseable {
     private final List<Member> members;
 
     private record Member(String address, ServerProcess process) {
-        static Member start(int port) throws IOException {
+        static Member start(int port, List<String> flags) throws IOException {
             Path directory = Files.createTempDirectory("reactive-lock-mongodb-");
             Path data = Files.createDirectory(directory.resolve("data"));
             List<String> command = List.of(
@@ -59,7 +60,11 @@ public final class MongoReplicaSet implements AutoCloseable {
                     "--wiredTigerCacheSizeGB=0.25",
                     "--setParameter=diagnosticDataCollectionEnabled=false",
                     "--setParameter=oplogNetworkTimeoutBufferSeconds=1");
-            ServerProcess process = new ServerProcess(port, directory, command, Map.of());
+            ServerProcess process = new ServerProcess(
+                    port,
+                    directory,
+                    Stream.concat(command.stream(), flags.stream()).toList(),
+                    Map.of());
             process.awaitPort();
             return new Member("127.0.0.1:" + port, process);
         }
@@ -140,9 +145,20 @@ public final class MongoReplicaSet implements AutoCloseable {
      * @throws IllegalStateException if {@code mongod} is missing
      */
     public static MongoReplicaSet start(int members) {
+        return start(members, List.of());
+    }
+
+    /**
+     * Starts a replica set whose members get more flags. They must still accept connections without TLS or login.
+     *
+     * @param members the number of members
+     * @param flags flags of {@code mongod}
+     * @return the replica set; it stops when it is closed
+     */
+    public static MongoReplicaSet start(int members, List<String> flags) {
         List<Member> started = new ArrayList<>();
         for (int i = 0; i < members; i++) {
-            started.add(Ports.tryUntilFree(Member::start));
+            started.add(Ports.tryUntilFree(port -> Member.start(port, flags)));
         }
         MongoReplicaSet set = new MongoReplicaSet(started);
         set.initiate();
