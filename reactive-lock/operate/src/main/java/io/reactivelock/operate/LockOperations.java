@@ -7,6 +7,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockBackend;
@@ -183,6 +184,16 @@ public final class LockOperations {
     }
 
     /**
+     * Asks whether a holder has {@link LockReporter#finished reported} the end of its work.
+     *
+     * @param hold a grant, also after its take-over
+     * @return whether its revocation needs no wait; false if the report cannot be read, which is logged
+     */
+    public Mono<Boolean> hasFinished(ListedHold hold) {
+        return notes.hasFinished(hold);
+    }
+
+    /**
      * Reads recent revocations and rejected writes. The store keeps at most 16 of each, for a day, and a later event
      * can replace an earlier one at any time. This is no audit trail.
      *
@@ -198,7 +209,7 @@ public final class LockOperations {
      *
      * <p>If a resource has no fence, or this view has no guard, the holder could go on writing. The revocation then
      * waits until the lease would have ended before it releases the lock, unless it is {@link
-     * Revocation#withoutWaiting() told not to}.
+     * Revocation#withoutWaiting() told not to}. It never waits for a holder that {@link #hasFinished has finished}.
      *
      * <p>A request without a reply is repeated twice. A failure of the guard signals {@link FencingGuardException}, and
      * nothing is freed. After an error, a cancel or a crash, the lock is never free early, and the same revocation

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
@@ -64,6 +65,24 @@ public final class LockReporter implements LockObserver, FencingGuardObserver {
                 Objects.requireNonNull(backend, "backend"),
                 Objects.requireNonNull(info, "info"),
                 Schedulers.parallel());
+    }
+
+    /**
+     * Tells operators that the work of a released lease has ended, although {@code holdAtLeast} keeps its lock taken. A
+     * revocation then frees that lock without waiting. Call it only if no other lease of this client can use the same
+     * grant, as in a process that runs one job.
+     *
+     * <p>Each subscription writes one note, and cancelling only stops the wait.
+     *
+     * @param lease the released lease
+     * @param kept how long the lock can stay taken; positive
+     * @return a {@code Mono} that completes when the note is stored, or at once if the store has no notes
+     */
+    public Mono<Void> finished(Lease lease, Duration kept) {
+        if (kept.isNegative() || kept.isZero()) {
+            throw new IllegalArgumentException("the time must be positive, but was " + kept);
+        }
+        return notes.finished(lease.backendHolder(), lease.token().value(), kept);
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.reactivelock.operate;
 
+import io.reactivelock.Holder;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.operate.LockEvent.Kind;
+import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNote;
 import java.time.Duration;
@@ -11,12 +13,15 @@ import java.util.List;
 import java.util.Locale;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * The descriptions of clients and the recent events, in the store's notes. A store without notes keeps neither. Notes
  * cannot be listed, so events share a fixed set of names, and a reader reads them all. (O7)
  */
 record NoteBoard(LockBackend backend, Timing timing) {
+    private static final Logger LOG = Loggers.getLogger(LockOperations.class);
     private static final Duration CLIENT_KEPT = Duration.ofHours(2);
     private static final Duration EVENT_KEPT = Duration.ofDays(1);
     private static final int SLOTS = 16;
@@ -33,6 +38,18 @@ record NoteBoard(LockBackend backend, Timing timing) {
         return read(clientNote(client))
                 .flatMap(note -> Mono.justOrEmpty(NoteText.parse(note.text(), 2)))
                 .map(text -> new ClientInfo(text.fields().get(0), text.fields().get(1), text.number()));
+    }
+
+    Mono<Void> finished(Holder holder, long token, Duration kept) {
+        return write(finishedNote(holder, token), 1, new NoteText(token, List.of()), kept);
+    }
+
+    /** A failure counts as "no", which only makes a wait longer. */
+    Mono<Boolean> hasFinished(ListedHold hold) {
+        return read(finishedNote(hold.holder(), hold.token()))
+                .hasElement()
+                .doOnError(failure -> LOG.warn("the note of a finished holder cannot be read", failure))
+                .onErrorReturn(false);
     }
 
     Mono<Void> revoked(Revocation revocation) {
@@ -86,6 +103,11 @@ record NoteBoard(LockBackend backend, Timing timing) {
 
     private static String clientNote(long client) {
         return "reactive-lock:client:" + HexFormat.of().toHexDigits(client, 12);
+    }
+
+    /** Uses the stand-in, so that a repeated revocation finds the note too. */
+    private static String finishedNote(Holder holder, long token) {
+        return "reactive-lock:finished:" + new ListedHold(holder, 1, token, Duration.ZERO, null).standIn();
     }
 
     private static String eventNote(Kind kind, int slot) {

@@ -21,7 +21,8 @@ import reactor.util.retry.Retry;
  * <ul>
  * <li>After the fence, the holder's writes fail, and it still has the lock.
  * <li>After the take-over, the lock ends with the holder's lease, as if the holder had died.
- * <li>Only the release frees the lock early. It needs a fence on every resource, or the end of the lease. (O6)
+ * <li>Only the release frees the lock early. It needs a fence on every resource, a holder that has finished, or the end
+ *     of the lease. (O6)
  * </ul>
  */
 final class Revoker {
@@ -84,7 +85,9 @@ final class Revoker {
         return Flux.concat(
                 Mono.just(new RevokeStep(Kind.TAKEN_OVER, "The holder has lost the lock.")),
                 report(),
-                revocation.waits(fenced) ? endOfLease() : Mono.empty(),
+                revocation.waits(fenced)
+                        ? notes.hasFinished(hold).flatMapMany(finished -> finished ? Flux.empty() : endOfLease())
+                        : Mono.empty(),
                 repeated(store.release(name, hold)).thenReturn(new RevokeStep(Kind.RELEASED, "The lock is released.")));
     }
 

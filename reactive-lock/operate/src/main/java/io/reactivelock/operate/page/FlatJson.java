@@ -17,7 +17,7 @@ final class FlatJson {
     }
 
     static Map<String, String> parse(String text) {
-        return new FlatJson(text.strip()).object();
+        return new FlatJson(text).object();
     }
 
     private Map<String, String> object() {
@@ -31,6 +31,7 @@ final class FlatJson {
             } while (accept(','));
             require(accept('}'));
         }
+        skipSpace();
         require(position == text.length());
         return members;
     }
@@ -60,11 +61,15 @@ final class FlatJson {
         return (char) code;
     }
 
-    /** Skips white space, and then the character if it is next. */
-    private boolean accept(char expected) {
+    private void skipSpace() {
         while (position < text.length() && " \t\r\n".indexOf(text.charAt(position)) >= 0) {
             position++;
         }
+    }
+
+    /** Skips white space, and then the character if it is next. */
+    private boolean accept(char expected) {
+        skipSpace();
         boolean found = position < text.length() && text.charAt(position) == expected;
         position += found ? 1 : 0;
         return found;

@@ -5,8 +5,12 @@ import io.reactivelock.operate.RevokeStep;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.util.Logger;
@@ -30,31 +34,41 @@ final class Freeing {
         this.viewer = viewer;
     }
 
-    Mono<PageReply> start(Revocation revocation, Gate gate) {
-        gate.admit(() -> run(revocation)).subscribe(reply::tryEmitValue, reply::tryEmitError);
+    /**
+     * @param waits the revocations that wait for the end of a lease, by their grant. Such a wait can last for hours, so
+     *     it leaves the gate, and replaces an earlier wait for its grant
+     */
+    Mono<PageReply> start(Mono<Revocation> revocation, String grant, Gate gate, Map<String, Disposable> waits) {
+        Disposable.Swap running = Disposables.swap();
+        Mono<PageReply> work = revocation
+                .flatMapMany(source.operations()::revoke)
+                .doOnNext(step -> {
+                    steps.add(step);
+                    if (step.kind() == RevokeStep.Kind.WAITING) {
+                        reply.tryEmitValue(reply(202, null));
+                        Optional.ofNullable(waits.put(grant, running)).ifPresent(Disposable::dispose);
+                    } else if (step.kind() == RevokeStep.Kind.RELEASED) {
+                        Optional.ofNullable(waits.remove(grant))
+                                .filter(wait -> !wait.equals(running))
+                                .ifPresent(Disposable::dispose);
+                    }
+                })
+                .then(Mono.fromSupplier(() -> reply(200, null)))
+                .onErrorResume(failure -> {
+                    LOG.warn("a revocation from the page has stopped; repeat it to finish it", failure);
+                    return Mono.just(reply(502, viewer.explain(failure)));
+                })
+                .doFinally(end -> waits.remove(grant, running));
+        gate.admit(() -> {
+                    running.update(work.subscribe(reply::tryEmitValue, reply::tryEmitError));
+                    return reply.asMono();
+                })
+                .subscribe(reply::tryEmitValue, reply::tryEmitError);
         return reply.asMono()
                 .timeout(
                         REPLY_TIME,
                         Mono.fromSupplier(() -> reply(202, null)),
                         source.operations().scheduler());
-    }
-
-    private Mono<PageReply> run(Revocation revocation) {
-        return source.operations()
-                .revoke(revocation)
-                .doOnNext(this::happened)
-                .then(Mono.fromSupplier(() -> reply(200, null)))
-                .onErrorResume(failure -> {
-                    LOG.warn("a revocation from the page has stopped; repeat it to finish it", failure);
-                    return Mono.just(reply(502, viewer.explain(failure)));
-                });
-    }
-
-    private void happened(RevokeStep step) {
-        steps.add(step);
-        if (step.kind() == RevokeStep.Kind.WAITING) {
-            reply.tryEmitValue(reply(202, null));
-        }
     }
 
     private PageReply reply(int status, @Nullable String error) {

@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -45,6 +47,7 @@ public final class LockPage {
     private final Gate lookups = new Gate(32, "look-ups");
     private final Gate searches = new Gate(4, "searches");
     private final Gate revocations = new Gate(64, "revocations");
+    private final Map<String, Disposable> waits = new ConcurrentHashMap<>();
 
     private LockPage(LockOperations operations, String store) {
         this.operations = operations;
@@ -144,8 +147,24 @@ public final class LockPage {
             return refused(403, "a masked name cannot be revoked");
         }
         Holder holder = Holder.parse(required(fields, "holder"));
-        Revocation revocation = Revocation.of(name, holder, token(fields), required(fields, "reason"));
-        return new Freeing(source(fields), viewer).start(revocation.by(operator), revocations);
+        long token = token(fields);
+        Source source = source(fields);
+        List<String> resources = List.of(fields.getOrDefault("resources", name).split("\n", -1));
+        if (resources.stream().anyMatch(viewer::hides)) {
+            return refused(403, "a masked name cannot be fenced off");
+        }
+        if (fields.containsKey("resources") && !source.operations().hasGuard()) {
+            return refused(400, "resources need a guard, and permits have none");
+        }
+        Revocation revocation = Revocation.of(name, holder, token, required(fields, "reason"))
+                .by(operator)
+                .resources(resources);
+        Mono<Release> release = fields.containsKey("release")
+                ? Mono.just(Release.parse(required(fields, "release")))
+                : clients.describe(holder).map(Release::defaultFor);
+        String grant = source.kind() + " " + token + " " + name;
+        return new Freeing(source, viewer)
+                .start(release.map(choice -> choice.applyTo(revocation)), grant, revocations, waits);
     }
 
     private Json overview(PageViewer viewer) {

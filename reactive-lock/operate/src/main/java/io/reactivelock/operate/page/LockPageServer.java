@@ -11,7 +11,9 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -23,9 +25,9 @@ import reactor.core.publisher.Mono;
  * A small server for a {@link LockPage}, on the JDK's module {@code jdk.httpserver}. It has no TLS and no login: every
  * client that reaches its port can read the lock names. Keep it on the loopback address, and reach it through a tunnel.
  *
- * <p>The server answers only to IP addresses, to {@code localhost}, and to the host name of its address. Another site
- * therefore cannot read it by pointing its own name at this machine. It has at most 48 workers and 32 streams; further
- * browsers poll. It drops a request after 40 s. Thread-safe.
+ * <p>The server answers only to IP addresses, to {@code localhost}, to the host name of its address, and to the names
+ * that you add. Another site therefore cannot read it by pointing its own name at this machine. It has at most 48
+ * workers and 32 streams; further browsers poll. It drops a request after 40 s. Thread-safe.
  */
 public final class LockPageServer implements AutoCloseable {
     static final int MAX_STREAMS = 32;
@@ -40,6 +42,7 @@ public final class LockPageServer implements AutoCloseable {
     private static final int CHUNKED = 0;
     private static final int NO_BODY = -1;
     private static final int KEY_BYTES = 16;
+    private static final Pattern HOST_NAME = Pattern.compile("[\\w.-]{1,253}");
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final LockPage page;
@@ -52,10 +55,23 @@ public final class LockPageServer implements AutoCloseable {
     private final HttpServer server;
     private final URI uri;
 
-    LockPageServer(LockPage page, InetSocketAddress address, @Nullable PageViewer operator, Duration requestTime)
+    LockPageServer(
+            LockPage page,
+            InetSocketAddress address,
+            @Nullable PageViewer operator,
+            Collection<String> hosts,
+            Duration requestTime)
             throws IOException {
         if (address.isUnresolved()) {
             throw new IllegalArgumentException("the address must be resolved, but was " + address);
+        }
+        StringBuilder names = new StringBuilder(Pattern.quote(address.getHostString()));
+        for (String host : hosts) {
+            if (!HOST_NAME.matcher(host).matches()) {
+                throw new IllegalArgumentException(
+                        "a host must be a name without a scheme, port or wildcard, but was '" + host + "'");
+            }
+            names.append('|').append(Pattern.quote(host));
         }
         this.page = Objects.requireNonNull(page, "page");
         this.operator = operator;
@@ -68,8 +84,7 @@ public final class LockPageServer implements AutoCloseable {
         RANDOM.nextBytes(random);
         key = HexFormat.of().formatHex(random);
         ownHosts = Pattern.compile(
-                "(localhost|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]|" + Pattern.quote(address.getHostString())
-                        + ")(:\\d{1,5})?",
+                "(localhost|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]|" + names + ")(:\\d{1,5})?",
                 Pattern.CASE_INSENSITIVE);
         workers = new Workers(THREADS, requestTime);
         server = HttpServer.create(address, 0);
@@ -100,7 +115,21 @@ public final class LockPageServer implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public static LockPageServer start(LockPage page, InetSocketAddress address) throws IOException {
-        return new LockPageServer(page, address, null, REQUEST_TIME);
+        return start(page, address, List.of());
+    }
+
+    /**
+     * Starts a read-only server behind a proxy that keeps the browser's {@code Host}.
+     *
+     * @param page the page
+     * @param address the address to listen on; port 0 takes a free port
+     * @param hosts further names to answer to, without ports
+     * @return the running server
+     * @throws IOException if the address cannot be bound
+     */
+    public static LockPageServer start(LockPage page, InetSocketAddress address, Collection<String> hosts)
+            throws IOException {
+        return new LockPageServer(page, address, null, hosts, REQUEST_TIME);
     }
 
     /**
@@ -115,7 +144,22 @@ public final class LockPageServer implements AutoCloseable {
      */
     public static LockPageServer startRevoking(LockPage page, InetSocketAddress address, String operator)
             throws IOException {
-        return new LockPageServer(page, address, PageViewer.readOnly().revokingAs(operator), REQUEST_TIME);
+        return startRevoking(page, address, operator, List.of());
+    }
+
+    /**
+     * Starts a server that revokes, behind a proxy that keeps the browser's {@code Host}.
+     *
+     * @param page the page
+     * @param address the address to listen on; port 0 takes a free port
+     * @param operator the name under which revocations are logged
+     * @param hosts further names to answer to, without ports
+     * @return the running server
+     * @throws IOException if the address cannot be bound
+     */
+    public static LockPageServer startRevoking(
+            LockPage page, InetSocketAddress address, String operator, Collection<String> hosts) throws IOException {
+        return new LockPageServer(page, address, PageViewer.readOnly().revokingAs(operator), hosts, REQUEST_TIME);
     }
 
     /** {@return the address to open in a browser} If the server can revoke, its fragment has the secret key. */
@@ -177,7 +221,10 @@ public final class LockPageServer implements AutoCloseable {
                     PageReply.error(413, "the body must have at most " + PageRequest.MAX_BODY_BYTES + " bytes"));
         }
         if (!ownHosts.matcher(header(http, "Host")).matches()) {
-            return Mono.just(PageReply.error(403, "the Host must be an IP address, localhost or the server's name"));
+            return Mono.just(PageReply.error(
+                    403,
+                    "the Host must be an IP address, localhost or a name of the server;"
+                            + " add a proxy's name at the start, as rlock serve --allow-host NAME does"));
         }
         if (!"/".equals(http.getRequestURI().getRawPath())) {
             return Mono.just(PageReply.error(404, "the page is at /"));

@@ -29,11 +29,17 @@ record Lookups(Source source, Clients clients, PageViewer viewer) {
     Mono<Json> detail(String name) {
         Mono<Row> row = source.inspect(name).flatMap(seen -> Row.detailed(seen, clients));
         return Mono.zip(
-                row.singleOptional(),
+                row.flatMap(this::withFinished).switchIfEmpty(Mono.fromSupplier(Json::new)),
                 fence(name),
-                (found, fence) -> new Json()
-                        .put("lock", found.map(lock -> lock.json(viewer)).orElse(null))
-                        .put("fence", fence));
+                (json, fence) -> json.put("fence", fence));
+    }
+
+    /** Permits can have many holders, so only the holder of a lock is asked for. */
+    private Mono<Json> withFinished(Row row) {
+        return Flux.fromIterable(source.isLock() ? row.holds() : List.of())
+                .concatMap(source.operations()::hasFinished)
+                .any(Boolean::booleanValue)
+                .map(finished -> new Json().put("lock", row.json(viewer)).put("finished", finished));
     }
 
     /** A guard that fails must not hide the holder. */

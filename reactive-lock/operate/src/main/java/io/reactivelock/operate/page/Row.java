@@ -65,8 +65,16 @@ record Row(Sighting seen, List<ListedHold> holds, List<ListedWaiter> waiters, Ma
                 .put("token", Long.toString(hold.token()))
                 .put("permits", (long) hold.permits())
                 .put("revoked", hold.isRevoked())
+                .put("release", viewer.operator() == null ? null : release(hold).toString())
                 .put("remaining", hold.remaining().toMillis())
                 .put("heldFor", millis(hold.heldFor()));
+    }
+
+    /** The client of a revoked grant is no longer known, and an earlier operator may have chosen to wait. */
+    private Release release(ListedHold hold) {
+        return hold.isRevoked()
+                ? Release.LEASE
+                : Release.defaultFor(clients.getOrDefault(hold.holder().client(), Optional.empty()));
     }
 
     private Json json(ListedWaiter waiter, PageViewer viewer) {

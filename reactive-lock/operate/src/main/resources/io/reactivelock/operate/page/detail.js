@@ -63,7 +63,8 @@ function holdFacts(hold) {
     chosen.kind === 'permits' && fact('Permits', number(hold.permits)),
     sinceFact(hold),
     fact('Lease', `${duration(hold.remaining)} left`,
-      late && make('span', 'warn', `, not renewed for ${duration(unrenewed)}`), bar),
+      chosen.reply?.finished ? ', kept after the end of the job'
+        : late && make('span', 'warn', `, not renewed for ${duration(unrenewed)}`), bar),
     fact('Token', make('span', 'code', hold.token))].flat();
 }
 

@@ -4,15 +4,20 @@
 let freeing = null;
 
 function askToFree(holder) {
-  const {lock, fence} = chosen.reply;
+  const {lock, fence, finished} = chosen.reply;
   const hold = lock.holds.find(each => each.holder === holder);
-  freeing = {lock, hold, fence, state: 'asking', steps: []};
+  freeing = {lock, hold, fence, finished, state: 'asking', steps: []};
   at('reason').value = '';
+  at('resources').value = lock.name;
+  at('free-choices').querySelector(`[value=${hold.release ?? 'lease'}]`).checked = true;
   showFreeing();
   at('free').showModal();
 }
 
-function plan({lock, hold, fence}) {
+const release = () => at('free-choices').querySelector(':checked').value;
+const resources = () => at('resources').value.split('\n').filter(Boolean);
+
+function plan({lock, hold, fence, finished}) {
   const holder = () => make('b', '', hold.revoked ? 'the revoked holder' : untrusted(who(hold)));
   const next = lock.waiters[0];
   const handOver = next
@@ -21,19 +26,34 @@ function plan({lock, hold, fence}) {
   const subject = lock.kind === 'lock' ? 'lock' : 'grant';
   const takeOver = [`The ${subject} is taken from `, holder(), ', which notices at its next renewal.'];
   const wait = `Nothing is handed on until the lease would have ended, within ${duration(hold.remaining)}.`;
-  if (fence.state === 'found') {
-    const raise = ['The fence is raised. It refuses every further guarded write of ', holder(), ' under this name.'];
-    return {steps: [raise, takeOver, ['The lock ', ...handOver]]};
+  const handOn = [`The ${subject} `, ...handOver];
+  if (finished) {
+    return {warning: 'The holder has finished, and only keeps the lock. Its job can run again.', steps: [handOn]};
   }
-  if (fence.state === 'unknown') {
-    return {warning: 'The fence cannot be read. If the guard still fails, nothing is freed.',
-      steps: [['The fence is raised, if this name has one.'], takeOver,
-        ['Without a fence, nothing is handed on until the lease would have ended.'], ['The lock ', ...handOver]]};
+  const overlap = 'The lock is freed at once, so other work of this holder can overlap with the next holder.';
+  const ownName = resources().length === 1 && resources()[0] === lock.name;
+  if (fence.state === 'found' && ownName) {
+    const raise = ['The fence is raised. It refuses every further guarded write of ', holder(), ' under this name.'];
+    return release() === 'lease'
+      ? {steps: [raise, takeOver, [wait], handOn]}
+      : {warning: `A fence stops only guarded writes. ${overlap}`, steps: [raise, takeOver, handOn]};
+  }
+  if (fence.state === 'unknown' || !ownName) {
+    const doubt = fence.state === 'unknown' ? 'The fence cannot be read. If the guard still fails, nothing is freed.'
+      : 'Name only resources that no other lock protects.';
+    const waits = {fence: [['Without a fence, nothing is handed on until the lease would have ended.']],
+      lease: [[wait]], now: []}[release()];
+    const risk = {fence: ' Behind fences, other work of this holder can overlap with the next holder.',
+      lease: '', now: ` ${overlap}`}[release()];
+    return {warning: doubt + risk, steps: [['The fence of each resource is raised, if it has one.'], takeOver,
+      ...waits, handOn]};
   }
   const cause = lock.kind === 'permits' ? 'Permits have no fence'
     : fence.state === 'none' ? 'This name has no fence' : 'This page has no guard';
-  return {warning: `${cause}, so the holder can go on writing until it notices.`,
-    steps: [takeOver, [wait], [`The ${subject} `, ...handOver]]};
+  const unfenced = `${cause}, so the holder can go on writing until it notices.`;
+  return release() === 'now'
+    ? {warning: `${unfenced} ${overlap}`, steps: [takeOver, handOn]}
+    : {warning: unfenced, steps: [takeOver, [wait], handOn]};
 }
 
 /** Returns the grant as the store has it at present, also after its take-over. */
@@ -48,7 +68,8 @@ async function confirmFreeing() {
   try {
     const reason = at('reason').value.trim();
     const grant = {kind: lock.kind, name: lock.name, holder: hold.holder, token: hold.token};
-    const {status, body} = await post({...grant, reason});
+    const fences = attempt.fence.state !== 'unguarded' && {resources: resources().join('\n')};
+    const {status, body} = await post({...grant, ...fences, reason, release: release()});
     attempt.steps = body.steps ?? [];
     attempt.state = {200: 'done', 202: 'running'}[status] ?? 'failed';
     attempt.failure = `The revocation ${body.steps ? 'stopped' : 'failed'}: ${body.error ?? `status ${status}`}.`;
@@ -113,6 +134,9 @@ function showFreeing() {
   fill(at('free-close'), state === 'asking' ? 'Cancel' : 'Close');
   fill(at('free-confirm'), state === 'failed' ? 'Repeat' : lock.kind === 'lock' ? 'Free the lock' : 'Free the permits');
   at('free-why').hidden = at('free-confirm').hidden = !open && state !== 'sending';
-  at('reason').disabled = !open;
-  at('free-confirm').disabled = !open || !at('reason').value.trim() || (state === 'asking' && !grant);
+  at('free-choices').hidden = at('free-why').hidden || Boolean(freeing.finished);
+  at('free-resources').hidden = freeing.fence.state === 'unguarded';
+  at('reason').disabled = at('free-choices').disabled = !open;
+  const complete = at('reason').value.trim() && resources().length > 0;
+  at('free-confirm').disabled = !open || !complete || (state === 'asking' && !grant);
 }

@@ -70,13 +70,13 @@ function noMatchReason() {
   if (search.state === 'failed' || search.refreshFailure) return 'The search failed, so the locks are not known.';
   if (search.state === 'stopped') return 'The search stopped before its end. Press Enter to look up the full name.';
   return search.canList
-    ? 'No held or awaited lock starts with this text.'
+    ? 'No name starts with this text, and no row of the overview contains it.'
     : 'No held or awaited lock has this full name. This store cannot search by prefix.';
 }
 
 function showTable() {
   showRows(search ? search.rows : overview.rows ?? []);
-  const title = search && [search.canList ? 'Names that start with ' : 'The lock ', named(search.text)];
+  const title = search && [search.canList ? 'Locks that match ' : 'The lock ', named(search.text)];
   fill(at('title'), title ?? 'Look at these first');
   fill(at('progress'), search ? searchProgress() : passProgress());
   fill(at('empty'), search ? noMatchReason() : noRowsReason());
@@ -123,6 +123,7 @@ function render() {
   showProblems();
   showDetail();
   if (!overview) return;
+  search?.match(overview.rows ?? []);
   showFigures();
   showTable();
   showEvents();
@@ -132,7 +133,7 @@ function render() {
   at('rights').hidden = false;
   at('find').disabled = overview.masked;
   at('find').placeholder = overview.masked ? 'Names are masked'
-    : overview.canList ? 'Find by name or prefix' : 'Look up by full name';
+    : overview.canList ? 'Find by name or application' : 'Look up by full name';
 }
 
 function startSearch() {
@@ -195,7 +196,7 @@ function wireDetail() {
     if (target.dataset.free) askToFree(target.dataset.free);
     if ('close' in target.dataset) closeDetail();
   };
-  at('reason').oninput = showFreeing;
+  at('reason').oninput = at('free-choices').oninput = showFreeing;
   at('free-confirm').onclick = confirmFreeing;
   at('free-close').onclick = () => at('free').close();
   at('free').onclose = () => freeing = at('free').open ? freeing : null;

@@ -97,6 +97,15 @@ class Search {
     return [...this.found.values()];
   }
 
+  /** A store finds only prefixes, so parts of names, applications and hosts are found among the given rows. */
+  match(rows) {
+    const text = this.text.toLowerCase();
+    const words = lock => [lock.name, ...[...lock.holds, ...lock.waiters].flatMap(it => [it.application, it.host])];
+    rows.filter(lock => !lock.masked && !this.found.has(keyOf(lock)))
+      .filter(lock => words(lock).some(word => word?.toLowerCase().includes(text)))
+      .forEach(lock => this.#add(lock));
+  }
+
   stop() {
     if (this.state === 'running') this.state = 'stopped';
     this.#listing.abort();

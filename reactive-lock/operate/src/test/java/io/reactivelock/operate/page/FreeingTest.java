@@ -4,9 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardOptions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +37,106 @@ class FreeingTest extends PageScene {
         JsonNode overview = overview(READER, 1);
         assertThat(overview.at("/rows/0/holds/0/revoked").asBoolean()).isTrue();
         assertThat(overview.at("/events/0/actor").asString()).isEqualTo("m.keller");
+    }
+
+    private String with(String field, String value) {
+        return body.replace("{", "{\"" + field + "\":\"" + value + "\",");
+    }
+
+    private List<String> steps(String request) {
+        return each(json(await(post(OPERATOR, request, JSON))).get("steps"), "kind");
+    }
+
+    /** Gives the page a guard that has a fence for each resource, and returns the resources that it fences off. */
+    private List<String> guarded() {
+        List<String> fencedOff = new ArrayList<>();
+        FencingGuard guard = new FencingGuard() {
+            @Override
+            public Mono<Void> advance(String resource, FencingToken token) {
+                return Mono.error(new AssertionError("an operator advances no fence"));
+            }
+
+            @Override
+            public Mono<FencingToken> highestToken(String resource) {
+                return Mono.just(grant);
+            }
+
+            @Override
+            public Mono<Boolean> fenceOff(String resource, long token) {
+                return Mono.fromSupplier(() -> fencedOff.add(resource));
+            }
+
+            @Override
+            public FencingGuardOptions options() {
+                return FencingGuardOptions.defaults();
+            }
+        };
+        page = LockPage.create(operations().guard(guard), "memory");
+        return fencedOff;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, fence, released",
+        "true, lease, waiting",
+        "false, fence, waiting",
+        "false, now, released",
+    })
+    @DisplayName("O6: has the choices of the command")
+    void choices(boolean fenced, String release, String third) {
+        if (fenced) {
+            guarded();
+        }
+
+        assertThat(steps(with("release", release))).element(2).isEqualTo(third);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rlock backup, lease, waiting", "billing, fence, released"})
+    @DisplayName("waits for a program under rlock by default, because it may never check its token")
+    void defaultChoice(String application, String offered, String third) {
+        guarded();
+        String client = "reactive-lock:client:"
+                + HexFormat.of().toHexDigits(grant.holder().client(), 12);
+        backend.notes()
+                .orElseThrow()
+                .write(client, 1, "1\n7\n" + application + "\nweb-4", LEASE_TIME)
+                .block();
+
+        assertThat(json(read(OPERATOR, "lock", "job"))
+                        .at("/lock/holds/0/release")
+                        .asString())
+                .isEqualTo(offered);
+        assertThat(steps(body)).element(2).isEqualTo(third);
+    }
+
+    @Test
+    @DisplayName("fences off the named resources, which need a guard and must not be masked")
+    void resources() {
+        String request = with("resources", "a\\nb");
+        assertRefused(post(OPERATOR, request, JSON), 400);
+        List<String> fencedOff = guarded();
+        assertRefused(post(OPERATOR.masked("b"::equals), request, JSON), 403);
+        assertRefused(post(OPERATOR, with("release", "soon"), JSON), 400);
+
+        assertThat(steps(request)).contains("released");
+        assertThat(fencedOff).containsExactly("a", "b");
+    }
+
+    @Test
+    @DisplayName("keeps one wait for each grant, and no wait blocks another revocation")
+    void manyWaits() {
+        for (int i = 0; i < 100; i++) {
+            assertThat(steps(body)).endsWith("waiting");
+            assertThat(steps(revocation("job" + i, hold("job" + i)))).endsWith("waiting");
+        }
+        AtomicInteger requests = new AtomicInteger();
+        store.before = Mono.fromRunnable(requests::incrementAndGet);
+
+        time.advanceTimeBy(LEASE_TIME.multipliedBy(2));
+
+        // Each of the 101 waits ends with a release and a check.
+        assertThat(requests.get()).isBetween(101, 2 * 101);
     }
 
     @Test

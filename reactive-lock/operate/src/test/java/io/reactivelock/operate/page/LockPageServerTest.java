@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,6 +89,17 @@ class LockPageServerTest {
     }
 
     @Test
+    @DisplayName("answers to the name of a proxy that was added, and tells others the remedy")
+    void proxyHost() throws IOException {
+        server = LockPageServer.start(page, LOOPBACK, List.of("locks.example"));
+
+        assertThat(status(send("GET / HTTP/1.1\r\nHost: Locks.example:443\r\n\r\n")))
+                .isEqualTo(200);
+        Socket other = send("GET / HTTP/1.1\r\nHost: locks-example\r\nConnection: close\r\n\r\n");
+        assertThat(other.getInputStream()).asString(StandardCharsets.UTF_8).contains(" 403 ", "--allow-host NAME");
+    }
+
+    @Test
     @DisplayName("limits its streams, serves other requests meanwhile, and frees the place of a closed stream")
     void streams() throws IOException {
         server = LockPageServer.start(page);
@@ -107,7 +119,7 @@ class LockPageServerTest {
     void endOfStream() throws IOException {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         LockPage virtual = LockPage.create(LockOperations.create(backend).scheduler(time), "memory");
-        server = new LockPageServer(virtual, LOOPBACK, null, PATIENCE);
+        server = new LockPageServer(virtual, LOOPBACK, null, List.of(), PATIENCE);
         BufferedReader lines =
                 new BufferedReader(new InputStreamReader(send(STREAM).getInputStream(), UTF_8));
         int events = 0;
@@ -123,7 +135,7 @@ class LockPageServerTest {
     @Test
     @DisplayName("drops a client that stalls in its request")
     void stalledClient() throws IOException {
-        server = new LockPageServer(page, LOOPBACK, null, Duration.ofMillis(100));
+        server = new LockPageServer(page, LOOPBACK, null, List.of(), Duration.ofMillis(100));
         Socket stalled = send("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n");
         assertThat(stalled.getInputStream().read()).isEqualTo(-1);
     }

@@ -120,6 +120,7 @@ class PageInChromiumTest {
 
         browser.click("[data-free]");
         browser.awaitText("#free-plan", "refuses every further guarded write of billing on web-4", "orders on web-7");
+        browser.awaitText("#free-plan .warn", "other work of this holder can overlap");
         assertThat(browser.texts("#free-confirm:disabled")).hasSize(1);
         browser.press("the job hangs");
         browser.screenshot("asking");
@@ -164,6 +165,32 @@ class PageInChromiumTest {
                         .release("exports", lock.holds().get(0)))
                 .block(PATIENCE);
         browser.awaitText("#free-result", "Done.");
+    }
+
+    @Test
+    @DisplayName("finds parts of names and applications, and has the command's choices")
+    void searchAndChoices() throws IOException {
+        billing.hold("order:1");
+        String name = "invoice:Monthly-" + UUID.randomUUID();
+        Lease job = application("rlock backup", "db-1").hold(name);
+        billing.guard().advance(name, job.token()).block(PATIENCE);
+        browser.open(serve(operations()).uri());
+        browser.awaitText("#rows", "billing", "rlock backup");
+
+        browser.press("/bill");
+        eventually(() -> assertThat(browser.texts(NAMES)).containsExactly("order:1"));
+        browser.press(Browser.ESCAPE + "monthly");
+        eventually(() -> assertThat(browser.texts(NAMES)).containsExactly(name));
+
+        browser.click("#rows tr");
+        browser.click("[data-free]");
+        browser.awaitText("#free-plan", "Nothing is handed on until the lease would have ended");
+        browser.press("stuck");
+        browser.screenshot("choices");
+        browser.click("[value=now]");
+        browser.awaitText("#free-plan .warn", "can overlap");
+        browser.click("#free-confirm");
+        browser.awaitText("#free", "The lock is released.");
     }
 
     @Test

@@ -89,9 +89,13 @@ final class LocksEndpoint {
                 locks.options().maxWaiters());
     }
 
-    /** {@return the lock, or null if this process neither holds nor waits for it} */
+    /** {@return the lock, or null if its name is masked, or this process neither holds nor waits for it} */
     @Nullable
     LockDescriptor lock(String name, boolean shown) {
+        // A reply would confirm a guessed name.
+        if (hides(name, shown)) {
+            return null;
+        }
         List<LeaseDescriptor> held = activity.held().stream()
                 .filter(lease -> lease.lease().name().equals(name))
                 .map(lease -> lease(lease, shown))
@@ -100,7 +104,7 @@ final class LocksEndpoint {
                 .filter(lock -> lock.name().equals(name))
                 .mapToInt(WaitedFor::count)
                 .sum();
-        return held.isEmpty() && waiting == 0 ? null : new LockDescriptor(masked(name, shown), held, waiting);
+        return held.isEmpty() && waiting == 0 ? null : new LockDescriptor(name, held, waiting);
     }
 
     /** Joins the path segments, because a lock name may contain slashes. */
@@ -123,13 +127,19 @@ final class LocksEndpoint {
         return sanitizes;
     }
 
-    String masked(String name, boolean shown) {
+    boolean hides(String name, boolean shown) {
+        return !shown || !masked(name, true).equals(name);
+    }
+
+    private String masked(String name, boolean shown) {
         return String.valueOf(sanitizer.sanitize(new SanitizableData(null, NAME_KEY, name), shown));
     }
 
     /** Web extension that masks lock names unless the caller may see them. */
     @EndpointWebExtension(endpoint = LocksEndpoint.class)
     static final class WebExtension {
+        private static final int FORBIDDEN = 403;
+
         private final LocksEndpoint endpoint;
         private final LocksEndpointProperties properties;
 
@@ -146,7 +156,10 @@ final class LocksEndpoint {
         @ReadOperation
         WebEndpointResponse<LockDescriptor> lock(
                 SecurityContext caller, @Selector(match = Match.ALL_REMAINING) String... name) {
-            LockDescriptor lock = endpoint.lock(name(name), isShownTo(caller));
+            if (endpoint.hides(name(name), isShownTo(caller))) {
+                return new WebEndpointResponse<>(FORBIDDEN);
+            }
+            LockDescriptor lock = endpoint.lock(name(name), true);
             return lock == null
                     ? new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND)
                     : new WebEndpointResponse<>(lock, WebEndpointResponse.STATUS_OK);

@@ -106,7 +106,7 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
             return reader.masked();
         }
         return endpoint.sanitizes()
-                ? reader.masked(name -> !endpoint.masked(name, true).equals(name))
+                ? reader.masked(name -> endpoint.hides(name, true))
                 : reader;
     }
 

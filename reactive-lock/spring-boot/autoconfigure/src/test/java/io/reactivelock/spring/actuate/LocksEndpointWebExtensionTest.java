@@ -78,15 +78,29 @@ class LocksEndpointWebExtensionTest {
     }
 
     @Test
+    void confirmsNoGuessOfAMaskedName() {
+        LocksEndpoint sanitized =
+                new LocksEndpoint(activity, locks, List.of(data -> data.withSanitizedValue()), Show.ALWAYS);
+        LocksEndpointProperties always = new LocksEndpointProperties(Show.ALWAYS, Set.of(), false);
+
+        for (var endpoint : List.of(showing(Show.NEVER), new LocksEndpoint.WebExtension(sanitized, always))) {
+            assertThat(List.of("42", "43"))
+                    .map(id -> endpoint.lock(SecurityContext.NONE, "item", id).getStatus())
+                    .containsOnly(403);
+        }
+        assertThat(sanitized.lock("item", "42")).isNull();
+    }
+
+    @Test
     void findsALockByTheSegmentsOfItsName() {
         WebEndpointResponse<LocksEndpoint.LockDescriptor> found =
-                showing(Show.NEVER).lock(SecurityContext.NONE, "item", "42");
+                showing(Show.ALWAYS).lock(SecurityContext.NONE, "item", "42");
 
         assertThat(found.getStatus()).isEqualTo(200);
         LocksEndpoint.LockDescriptor lock = Objects.requireNonNull(found.getBody());
-        assertThat(lock.name()).isEqualTo("******");
+        assertThat(lock.name()).isEqualTo("item/42");
         assertThat(lock.locks()).hasSize(1);
-        assertThat(showing(Show.NEVER).lock(SecurityContext.NONE, "item").getStatus())
+        assertThat(showing(Show.ALWAYS).lock(SecurityContext.NONE, "item").getStatus())
                 .isEqualTo(404);
     }
 }
