@@ -1,12 +1,15 @@
 package io.reactivelock.command;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /** The one place where the thread of a run waits. Signals and other threads wake it. */
@@ -30,8 +33,19 @@ final class Inbox {
         wakeUps.release();
     }
 
-    Optional<Signal> nextSignal() {
-        return Optional.ofNullable(signals.poll());
+    /** Takes the signals that have arrived. If there is one, it first waits this long for repeats. */
+    List<Signal> distinctSignals(Duration spread) {
+        if (signals.isEmpty()) {
+            return List.of();
+        }
+        long end = System.nanoTime() + spread.toNanos();
+        for (long left = spread.toNanos(); left > 0; left = end - System.nanoTime()) {
+            pause(Duration.ofNanos(left));
+        }
+        return Stream.generate(signals::poll)
+                .takeWhile(Objects::nonNull)
+                .distinct()
+                .toList();
     }
 
     /** Waits for the given time, or until this inbox is woken. */
@@ -48,7 +62,7 @@ final class Inbox {
 
     /** Ends the command if a signal has arrived. Call it only while no program runs. */
     void failOnSignal() {
-        nextSignal().ifPresent(signal -> {
+        Optional.ofNullable(signals.poll()).ifPresent(signal -> {
             throw new Failure(Exit.SIGNAL + signal.number(), "ended by SIG" + signal.name() + " while waiting");
         });
     }

@@ -8,15 +8,20 @@ import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.operate.LockOperations;
+import io.reactivelock.operate.LockReporter;
+import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The steps of {@code rlock run}: acquire, advance the fence, run the program, release. A leader repeats them. */
 final class Job {
     private static final Duration RELEASE_TIME = Duration.ofSeconds(5);
+    private static final Duration HOLDER_CHECKS = Duration.ofSeconds(5);
     private static final Duration CAMPAIGN_PAUSE = Duration.ofSeconds(1);
 
     private final RunOptions options;
@@ -24,23 +29,25 @@ final class Job {
     private final @Nullable FencingGuard guard;
     private final Inbox inbox;
     private final Terminal terminal;
-    private final Function<Throwable, String> describe;
+    private final LockReporter reporter;
+    private final Stores stores;
     private final String lock;
 
-    /** @param describe turns a failure into a message without passwords */
     Job(
             RunOptions options,
             LockClient locks,
             @Nullable FencingGuard guard,
+            LockReporter reporter,
             Inbox inbox,
             Terminal terminal,
-            Function<Throwable, String> describe) {
+            Stores stores) {
         this.options = options;
         this.locks = locks;
         this.guard = guard;
         this.inbox = inbox;
         this.terminal = terminal;
-        this.describe = describe;
+        this.reporter = reporter;
+        this.stores = stores;
         lock = "lock '" + options.request().name() + "'";
     }
 
@@ -74,7 +81,7 @@ final class Job {
                 }
                 lastFailure = "";
             } catch (LockBackendException | FencingGuardException | StaleTokenException e) {
-                String failure = describe.apply(e);
+                String failure = stores.describe(e);
                 if (!failure.equals(lastFailure)) {
                     terminal.say(failure + "; trying again");
                 }
@@ -111,6 +118,51 @@ final class Job {
     }
 
     private Optional<Lease> acquire(LockRequest request, boolean tryOnce) {
+        if (!options.verbose()) {
+            return awaitGrant(request, tryOnce);
+        }
+        long start = System.nanoTime();
+        Mono<String> holders = holders();
+        String first = inbox.await(holders).orElse("");
+        Disposable changes = Flux.interval(HOLDER_CHECKS)
+                .onBackpressureDrop()
+                .concatMap(tick -> holders, 0)
+                .startWith(first)
+                .filter(line -> !line.isEmpty())
+                .distinctUntilChanged()
+                .subscribe(terminal::say);
+        try {
+            Optional<Lease> lease = awaitGrant(request, tryOnce);
+            String waited = RunOptions.text(Duration.ofNanos(System.nanoTime() - start));
+            lease.ifPresent(got ->
+                    terminal.say("got " + lock + " with token " + got.token().value() + " after " + waited));
+            return lease;
+        } finally {
+            changes.dispose();
+        }
+    }
+
+    /** Returns a line that names the holders, or empty if the lock is free. */
+    private Mono<String> holders() {
+        LockOperations operations = LockOperations.create(stores.backend());
+        return FoundLock.named(operations, options.request().name())
+                .filter(found ->
+                        found.isPermits() == options.request().permits().isPresent())
+                .flatMapIterable(found -> found.lock().holds())
+                .take(ListedLock.SHOWN_WAITERS)
+                .concatMap(hold -> operations
+                        .client(hold.holder())
+                        .map(Object::toString)
+                        .defaultIfEmpty(
+                                hold.isRevoked()
+                                        ? "a revoked holder"
+                                        : hold.holder().toString()))
+                .reduce((some, next) -> some + ", " + next)
+                .map(names -> lock + " is held by " + names)
+                .onErrorResume(e -> Mono.just("the holder of " + lock + " is unknown: " + stores.describe(e)));
+    }
+
+    private Optional<Lease> awaitGrant(LockRequest request, boolean tryOnce) {
         if (tryOnce) {
             return inbox.await(locks.tryAcquire(request));
         }
@@ -120,7 +172,9 @@ final class Job {
 
     private Supervision.Outcome runUnder(Lease lease) {
         Supervision.Outcome outcome = new Supervision(options, lease, inbox, terminal).run();
-        if (!release(lease) && outcome.loss() == null) {
+        if (release(lease)) {
+            options.request().holdAtLeast().ifPresent(kept -> reportFinished(lease, kept));
+        } else if (outcome.loss() == null) {
             String loss = "it was gone when the program exited with " + outcome.code();
             outcome = new Supervision.Outcome(outcome.code(), loss, outcome.timedOut(), outcome.askedToEnd());
         }
@@ -128,6 +182,15 @@ final class Job {
             terminal.say(lock + " was lost: " + outcome.loss());
         }
         return outcome;
+    }
+
+    /** Lets an operator free a kept lock at once. Without this note, a revocation only waits longer. */
+    private void reportFinished(Lease lease, Duration kept) {
+        reporter.finished(lease, kept)
+                .timeout(RELEASE_TIME)
+                .doOnError(e -> terminal.say(lock + ": the program's end was not noted: " + stores.describe(e)))
+                .onErrorComplete()
+                .block();
     }
 
     /** Returns false if the lease was lost. An unconfirmed release is no loss: the lease outlasted the program. */

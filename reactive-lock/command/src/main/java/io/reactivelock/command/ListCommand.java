@@ -21,6 +21,9 @@ final class ListCommand implements Command {
     private static final int DEFAULT_LIMIT = 50;
     private static final int MAX_LIMIT = 100_000;
 
+    /** A longer cell shifts only its own row. It stays whole, because other commands need the name. */
+    private static final int WIDEST_COLUMN = 48;
+
     private static final Comparator<FoundLock> URGENCY = Comparator.<FoundLock>comparingLong(
                     found -> -found.lock().waiting())
             .thenComparing(found -> found.heldFor().orElse(Duration.ZERO), Comparator.reverseOrder())
@@ -110,14 +113,17 @@ final class ListCommand implements Command {
         int[] widths = new int[rows.get(0).size()];
         for (List<String> row : rows) {
             for (int i = 0; i < widths.length; i++) {
-                widths[i] = Math.max(widths[i], row.get(i).length());
+                if (row.get(i).length() <= WIDEST_COLUMN) {
+                    widths[i] = Math.max(widths[i], row.get(i).length());
+                }
             }
         }
         for (List<String> row : rows) {
             StringBuilder line = new StringBuilder();
             for (int i = 0; i < widths.length; i++) {
                 line.append(row.get(i))
-                        .append(" ".repeat(widths[i] + 2 - row.get(i).length()));
+                        .append(" "
+                                .repeat(2 + Math.max(0, widths[i] - row.get(i).length())));
             }
             out.println(line.toString().stripTrailing());
         }

@@ -6,16 +6,18 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.logging.LogManager;
 import java.util.stream.Stream;
 
 /** The entry point of {@code rlock}: finds the command, runs it, and turns its failure into an exit code. */
 public final class Main {
     static final Option JSON = Option.flag("--json", "prints results as JSON");
+    static final Option VERBOSE =
+            Option.flag("--verbose", "names the holder of a wait, and prints the drivers' warnings");
 
     private static final Option HELP = Option.flag("--help", "prints this help").or("-h");
     private static final Option VERSION = Option.flag("--version", "prints the version");
-    private static final List<Option> GLOBAL = List.of(Stores.STORE, Stores.PREFIX, Stores.FENCE, JSON, HELP, VERSION);
+    private static final List<Option> GLOBAL =
+            List.of(Stores.STORE, Stores.PREFIX, Stores.FENCE, JSON, VERBOSE, HELP, VERSION);
 
     private Main() {}
 
@@ -32,25 +34,29 @@ public final class Main {
     }
 
     public static void main(String[] args) {
-        // Netty and gRPC fall back on the JDK's logging, which would write between the program's messages.
-        LogManager.getLogManager().reset();
+        Signals.dieOfInterrupts();
         Terminal terminal = Terminal.ofThisProcess();
-        int code = run(List.of(args), terminal);
+        int code = run(List.of(args), terminal, true);
         ClassArchive.buildIfAsked(code, terminal);
+        Signals.repeatInterrupt(code, terminal);
         System.exit(code);
     }
 
-    /** Runs one command line, and returns its exit code. */
+    /** Runs one command line in a JVM that has other work, and returns its exit code. */
     static int run(List<String> words, Terminal terminal) {
+        return run(words, terminal, false);
+    }
+
+    private static int run(List<String> words, Terminal terminal, boolean ownsLog) {
         try {
-            return dispatch(words, terminal);
+            return dispatch(words, terminal, ownsLog);
         } catch (Failure e) {
             terminal.say(String.valueOf(e.getMessage()));
             return e.code();
         }
     }
 
-    private static int dispatch(List<String> words, Terminal terminal) {
+    private static int dispatch(List<String> words, Terminal terminal, boolean ownsLog) {
         // A name that this JVM could not decode would be another lock than on a machine that can.
         if (words.stream().anyMatch(word -> word.indexOf(0xfffd) >= 0)) {
             throw Failure.usage("an argument is not UTF-8, or this machine lacks the locale C.UTF-8");
@@ -79,7 +85,11 @@ public final class Main {
             known.forEach(option -> terminal.out().println(option.helpLine()));
             return Exit.OK;
         }
-        return execute(command, arguments, terminal);
+        Stores stores = new Stores(arguments, terminal.environment());
+        if (ownsLog) {
+            Log.install(terminal, stores, arguments.has(VERBOSE));
+        }
+        return execute(command, arguments, stores, terminal);
     }
 
     private static Command find(String name) {
@@ -91,8 +101,7 @@ public final class Main {
         return commands().get(names.indexOf(name));
     }
 
-    private static int execute(Command command, Arguments arguments, Terminal terminal) {
-        Stores stores = new Stores(arguments, terminal.environment());
+    private static int execute(Command command, Arguments arguments, Stores stores, Terminal terminal) {
         try {
             return command.run(arguments, stores, terminal);
         } catch (Failure e) {

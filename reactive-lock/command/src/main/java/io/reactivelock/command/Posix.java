@@ -17,9 +17,7 @@ final class Posix {
 
     // The positions in /proc/PID/stat, after the name.
     private static final int STATE = 0;
-    private static final int GROUP = 2;
     private static final int SESSION = 3;
-    private static final int FOREGROUND_GROUP = 5;
     private static final int THREADS = 17;
 
     private Posix() {}
@@ -52,13 +50,6 @@ final class Posix {
         } catch (IOException none) {
             return false;
         }
-    }
-
-    /** Returns whether Ctrl-C reaches this process's group. Without {@code /proc}, any terminal counts. */
-    static boolean isInForeground() {
-        return status(ProcessHandle.current().pid())
-                .map(fields -> fields.get(GROUP).equals(fields.get(FOREGROUND_GROUP)))
-                .orElseGet(Posix::hasTerminal);
     }
 
     static boolean isInSession(long pid, long session) {

@@ -3,16 +3,22 @@ package io.reactivelock.command;
 import io.reactivelock.Lease;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The user's program and its arguments. */
 record Program(List<String> words) {
-    /** The shell stops itself, so the program cannot start before the watchdog knows its pid and its deadline. */
-    private static final String GATE = "kill -s STOP $$ && exec \"$@\"";
+    /**
+     * The shell stops itself, so the program cannot start before the watchdog knows its pid and its deadline. The
+     * launcher has written {@code rlock_restore}.
+     */
+    private static final String GATE = "kill -s STOP $$ || exit; eval \"${rlock_restore-}\"; unset rlock_restore;"
+            + " export \"$1\" \"$2\" \"$3\" \"$4\"; shift 4; exec \"$@\"";
 
-    /** The launcher gives the JVM a UTF-8 locale, and passes the user's {@code LC_ALL} in this property. */
-    private static final String LOCALE = "rlock.locale";
+    /** The launcher lists the caller's open descriptors in this property. */
+    private static final String DESCRIPTORS = "rlock.descriptors";
 
     /** Returns the file name, which operators see. Arguments stay private. */
     String name() {
@@ -20,22 +26,34 @@ record Program(List<String> words) {
         return path.substring(path.lastIndexOf('/') + 1);
     }
 
-    /** Starts a stopped process, which becomes the program when the watchdog resumes it. */
-    Process startStopped(Lease lease, String id) throws IOException {
-        // A new session makes orphans recognisable, but would take the terminal from the program.
-        List<String> command = new ArrayList<>(Posix.hasTerminal() ? List.of() : Posix.newSession());
+    /**
+     * Starts a stopped process, which becomes the program when the watchdog resumes it.
+     *
+     * @param session the words that put the program into its session
+     */
+    Child startStopped(List<String> session, Lease lease, String id, Terminal terminal) throws IOException {
+        List<String> command = new ArrayList<>(session);
         command.addAll(List.of(Posix.SHELL, "-c", GATE, "rlock"));
+        command.add("LOCK_NAME=" + lease.name());
+        command.add("LOCK_TOKEN=" + lease.token().value());
+        command.add("LOCK_HOLDER=" + lease.token().holder());
+        command.add(Watchdog.mark(id) + "=1");
         command.addAll(words);
-        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-        Map<String, String> environment = builder.environment();
-        environment.put("LOCK_NAME", lease.name());
-        environment.put("LOCK_TOKEN", Long.toString(lease.token().value()));
-        environment.put("LOCK_HOLDER", lease.token().holder().toString());
-        environment.put(Watchdog.mark(id), "1");
-        String locale = System.getProperty(LOCALE);
-        if (locale != null) {
-            environment.compute("LC_ALL", (name, value) -> locale.isEmpty() ? null : locale);
+        Set<Integer> descriptors = Arrays.stream(
+                        System.getProperty(DESCRIPTORS, "").split(" ", -1))
+                .filter(word -> word.matches("[0-9]{1,9}"))
+                .map(Integer::valueOf)
+                .filter(descriptor -> descriptor > 2)
+                .collect(Collectors.toSet());
+        // The native library costs start time and needs a writable folder, so ordinary runs do without it.
+        if (!descriptors.isEmpty()) {
+            try {
+                return NativeSpawn.start(command, descriptors);
+            } catch (LinkageError e) {
+                terminal.say("warning: the program does not get the descriptors " + descriptors + ": " + e);
+            }
         }
-        return builder.start();
+        Process process = new ProcessBuilder(command).inheritIO().start();
+        return new Child(process.toHandle(), process.onExit().thenApply(Process::exitValue));
     }
 }

@@ -29,6 +29,8 @@ final class RevokeCommand implements Command {
             Option.flag("--now", "frees the lock at once even without a fence; only for a dead holder");
     private static final Option AFTER_LEASE =
             Option.flag("--after-lease", "waits for the end of the lease even with a fence");
+    private static final String FINISHED =
+            "The holder has finished, and only keeps the lock. The lock is freed at once, so its job can run again.";
 
     @Override
     public String name() {
@@ -134,7 +136,8 @@ final class RevokeCommand implements Command {
             terminal.err().println(LockText.fenceLine(resource, fence));
         }
         terminal.err().println();
-        terminal.err().println(plan(fenced, arguments, target.hold));
+        boolean finished = source.hasFinished(target.hold).blockOptional().orElseThrow();
+        terminal.err().println(finished ? FINISHED : plan(fenced, arguments, target.hold));
         terminal.err().print("Revoke the lock of " + text.holderOf(target.hold) + "? [y/N] ");
         terminal.err().flush();
 

@@ -62,11 +62,11 @@ final class RunCommand implements Command {
         FencingGuard guard =
                 options.request().permits().isPresent() ? null : stores.guard().orElse(null);
         ClientInfo info = ClientInfo.ofThisProcess("rlock " + options.program().name());
+        LockReporter reporter = LockReporter.create(backend, info);
         LockClient locks = LockClient.create(
-                backend,
-                LockClientOptions.defaults().disposeTimeout(CLOSE_TIME).observer(LockReporter.create(backend, info)));
+                backend, LockClientOptions.defaults().disposeTimeout(CLOSE_TIME).observer(reporter));
         try {
-            return new Job(options, locks, guard, inbox, terminal, stores::describe).run();
+            return new Job(options, locks, guard, reporter, inbox, terminal, stores).run();
         } finally {
             locks.close().block();
         }

@@ -16,6 +16,8 @@ final class ServeCommand implements Command {
             Option.valued("--listen", "HOST:PORT", "the address; port 0 takes a free one; default: " + DEFAULT_ADDRESS);
     private static final Option ALLOW_REVOKE =
             Option.flag("--allow-revoke", "lets a browser with the printed key free locks");
+    private static final Option ALLOW_HOST =
+            Option.valued("--allow-host", "NAME", "a name under which a proxy serves the page, repeatable");
     private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[[0-9a-fA-F:.]+]|[^:\\[\\]]+):([0-9]{1,5})");
 
     @Override
@@ -35,7 +37,7 @@ final class ServeCommand implements Command {
 
     @Override
     public List<Option> options() {
-        return List.of(LISTEN, ALLOW_REVOKE);
+        return List.of(LISTEN, ALLOW_REVOKE, ALLOW_HOST);
     }
 
     @Override
@@ -43,10 +45,11 @@ final class ServeCommand implements Command {
         arguments.operands(0, 0, this);
         InetSocketAddress address = address(arguments.text(LISTEN).orElse(DEFAULT_ADDRESS));
         LockPage page = LockPage.create(stores.operations(), stores.address().toString());
+        List<String> hosts = arguments.all(ALLOW_HOST);
         stores.ping();
         try (LockPageServer server = arguments.has(ALLOW_REVOKE)
-                ? LockPageServer.startRevoking(page, address, RevokeCommand.operator())
-                : LockPageServer.start(page, address)) {
+                ? LockPageServer.startRevoking(page, address, RevokeCommand.operator(), hosts)
+                : LockPageServer.start(page, address, hosts)) {
             if (!address.getAddress().isLoopbackAddress()) {
                 terminal.say("warning: the page has no login and no TLS; every client of this port can read it");
             }

@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -10,7 +11,40 @@ import java.util.function.IntConsumer;
  * for it that nothing suppresses, so the calls use reflection.
  */
 final class Signals {
+    private static final int INT = 2;
+    private static final String NO_MODULE = "this Java lacks the module jdk.unsupported, which handles signals";
+
+    private static volatile boolean interrupted;
+
     private Signals() {}
+
+    /** Lets INT kill this JVM, which would otherwise exit with 130. Only then does a calling script stop. */
+    static void dieOfInterrupts() {
+        try {
+            Class<?> signalType = Class.forName("sun.misc.Signal");
+            Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
+            install(
+                    signalType.getMethod("handle", signalType, handlerType),
+                    signalType.getConstructor(String.class).newInstance("INT"),
+                    handlerType.getField("SIG_DFL").get(null));
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(NO_MODULE, e);
+        }
+    }
+
+    /** Ends this JVM as INT has ended its program or its wait. Returns if that is not the cause of the exit code. */
+    static void repeatInterrupt(int exitCode, Terminal terminal) {
+        if (interrupted && exitCode == Exit.SIGNAL + INT) {
+            try {
+                new ProcessBuilder(Posix.SHELL, "-c", "kill -s INT $PPID")
+                        .start()
+                        .onExit()
+                        .join();
+            } catch (IOException e) {
+                terminal.say("a calling script may go on, because INT cannot be repeated: " + e.getMessage());
+            }
+        }
+    }
 
     /**
      * Calls the handler with the signal's number, on a thread of the JVM. A TERM, INT or HUP that was ignored when the
@@ -30,6 +64,9 @@ final class Signals {
                         if (method.getDeclaringClass() == Object.class) {
                             return method.invoke(handler, arguments);
                         }
+                        if (number == INT) {
+                            interrupted = true;
+                        }
                         handler.accept(number);
                         return null;
                     });
@@ -37,7 +74,7 @@ final class Signals {
             Object previous = install(install, signal, proxy);
             return () -> install(install, signal, previous);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this Java lacks the module jdk.unsupported, which handles signals", e);
+            throw new IllegalStateException(NO_MODULE, e);
         }
     }
 

@@ -5,7 +5,6 @@ import io.reactivelock.LeaseLoss;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,13 +96,18 @@ final class Supervision {
 
     private int supervise() throws IOException {
         try (Watchdog watchdog = new Watchdog(id, WATCHDOG_REPLY_TIME)) {
-            Process program = options.program().startStopped(lease, id);
+            // A new session makes orphans recognisable, but would take the terminal from the program.
+            List<String> session = Posix.hasTerminal() ? List.of() : Posix.newSession();
+            Child program = options.program().startStopped(session, lease, id, terminal);
             boolean ended = false;
             try {
-                var unused = program.onExit().thenRun(inbox::wake);
-                watchdog.adopt(program.pid());
-                watch(program, watchdog);
-                end(program, watchdog);
+                var unused = program.exit().thenRun(inbox::wake);
+                watchdog.adopt(program.handle().pid());
+                try (Relay relay = new Relay(inbox, watchdog, program, session)) {
+                    watch(program, watchdog, relay);
+                    end(watchdog, relay);
+                    askedToEnd = relay.askedToEnd();
+                }
                 ended = true;
             } finally {
                 // A JVM that cannot start a thread throws an Error, which also leads to the release.
@@ -111,13 +115,13 @@ final class Supervision {
                     killWithoutWatchdog(program);
                 }
             }
-            int code = program.onExit().join().exitValue();
+            int code = program.exit().join();
             return cut && code == Exit.OK ? Exit.CUT : code;
         }
     }
 
     /** Returns when the program and its processes have exited, or must be ended. */
-    private void watch(Process program, Watchdog watchdog) throws IOException {
+    private void watch(Child program, Watchdog watchdog, Relay relay) throws IOException {
         if (!mayRun(watchdog)) {
             watchdog.killAll();
             return;
@@ -125,16 +129,16 @@ final class Supervision {
         watchdog.resume();
         started = System.nanoTime();
         while (program.isAlive() && mayRun(watchdog) && hasTime()) {
-            passSignalsOn(program, watchdog);
+            relay.passSignalsOn();
             inbox.pause(TICK);
         }
         if (loss == null && !timedOut && !options.endsLeftovers()) {
-            awaitLeftovers(program, watchdog);
+            awaitLeftovers(program, watchdog, relay);
         }
     }
 
     /** Returns after two empty searches in a row, because one search can miss a process that forks and exits. */
-    private void awaitLeftovers(Process program, Watchdog watchdog) throws IOException {
+    private void awaitLeftovers(Child program, Watchdog watchdog, Relay relay) throws IOException {
         long exited = System.nanoTime();
         long nextSearch = exited;
         boolean announced = false;
@@ -155,8 +159,8 @@ final class Supervision {
                             + "; --end-leftovers would end them");
                 }
             }
-            passSignalsOn(program, watchdog);
-            if (!mayRun(watchdog) || !hasTime() || !mayLinger(program.exitValue(), waited)) {
+            relay.passSignalsOn();
+            if (!mayRun(watchdog) || !hasTime() || !mayLinger(program, relay, waited)) {
                 return;
             }
             inbox.pause(ENDING_TICK);
@@ -164,8 +168,9 @@ final class Supervision {
     }
 
     /** The workers of a dead service must not keep its standby waiting, and a request to end covers all processes. */
-    private boolean mayLinger(int code, Duration waited) {
-        return !(askedToEnd || options.leader()) || (code == Exit.OK && waited.compareTo(options.grace()) < 0);
+    private boolean mayLinger(Child program, Relay relay, Duration waited) {
+        return !(relay.askedToEnd() || options.leader())
+                || (program.exit().join() == Exit.OK && waited.compareTo(options.grace()) < 0);
     }
 
     private boolean hasTime() {
@@ -185,7 +190,7 @@ final class Supervision {
         return loss == null;
     }
 
-    private void end(Process program, Watchdog watchdog) throws IOException {
+    private void end(Watchdog watchdog, Relay relay) throws IOException {
         long endOfGrace = System.nanoTime() + options.grace().toNanos();
         int left = watchdog.signalAll("TERM");
         if (left > 0 && loss != null) {
@@ -198,7 +203,7 @@ final class Supervision {
         arm(watchdog);
         while (left > 0 && System.nanoTime() - endOfGrace < 0 && System.nanoTime() - deadline < 0) {
             inbox.pause(ENDING_TICK);
-            passSignalsOn(program, watchdog);
+            relay.passSignalsOn();
             moveDeadline(watchdog);
             left = watchdog.signalAll("0");
         }
@@ -216,8 +221,8 @@ final class Supervision {
     }
 
     /** Returns after two empty searches in a row. Until then, the client renews the lease. */
-    private void killWithoutWatchdog(Process program) {
-        Leftovers leftovers = new Leftovers(program.toHandle(), id);
+    private void killWithoutWatchdog(Child program) {
+        Leftovers leftovers = new Leftovers(program.handle(), id);
         int emptySearches = 0;
         for (int kills = 1; emptySearches < 2; kills++) {
             emptySearches = leftovers.kill() ? emptySearches + 1 : 0;
@@ -230,21 +235,6 @@ final class Supervision {
             terminal.say("a process of the program survives KILL; waiting for its end");
         }
         inbox.pause(ENDING_TICK.multipliedBy(Math.min(kills, 40)));
-    }
-
-    private void passSignalsOn(Process program, Watchdog watchdog) throws IOException {
-        for (Optional<Inbox.Signal> next = inbox.nextSignal(); next.isPresent(); next = inbox.nextSignal()) {
-            String name = next.get().name();
-            askedToEnd |= next.get().asksToEnd();
-            if (name.equals("INT")) {
-                // A shell ignores INT until its child has died of it. Ctrl-C has reached all processes already.
-                if (!Posix.isInForeground()) {
-                    watchdog.signalAll(name);
-                }
-            } else if (program.isAlive()) {
-                watchdog.signalProgram(name);
-            }
-        }
     }
 
     private boolean isGraceDue() {

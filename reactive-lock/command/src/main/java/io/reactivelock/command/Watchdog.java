@@ -96,6 +96,10 @@ final class Watchdog implements AutoCloseable {
         ask("signal " + signal);
     }
 
+    void signalGroup(String signal) throws IOException {
+        ask("signal-group " + signal);
+    }
+
     /** Signals the program and its descendants, and returns their number. The signal {@code 0} only counts. */
     int signalAll(String signal) throws IOException {
         return Integer.parseInt(ask("signal-all " + signal));

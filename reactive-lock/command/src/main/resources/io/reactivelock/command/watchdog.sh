@@ -159,6 +159,7 @@ while read -r request value; do
     deadline) arm "$value"; echo $deadline ;;
     resume) resume; echo ok ;;
     signal) kill -s "$value" "$program"; echo ok ;;
+    signal-group) [ -z "$program" ] || kill -s "$value" -- "-$program"; echo ok ;;
     signal-all) scan && { signal_known "$value"; count; } || echo failed ;;
     leftovers) scan && { [ -z "$known" ] || forget_program; echo "$known"; } || echo failed ;;
     kill-all) kill_all; echo ok ;;

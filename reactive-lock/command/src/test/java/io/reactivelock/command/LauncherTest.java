@@ -85,9 +85,27 @@ class LauncherTest {
     }
 
     @Test
-    @DisplayName("O8: leaves no process after kill -9, while the lock is still taken")
-    void survivesKill() throws IOException {
-        Started rlock = installation.rlock(scene.run(BARE_ORPHAN + STUBBORN, "--lease", "10m"));
+    @Tag("nightly")
+    @DisplayName("logs a revocation with its reason")
+    void logsRevocation() throws IOException {
+        scene.take();
+
+        Started rlock = installation.rlock(List.of("revoke", "--yes", "--now", "--reason", "it hangs", scene.name));
+
+        assertThat(rlock.code()).as(rlock.err()).isZero();
+        assertThat(rlock.err())
+                .containsPattern("(?m)^rlock: warning: lock '" + scene.name + "': .* revokes token .*: it hangs$");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "3</dev/null"})
+    @DisplayName("O8: leaves no process after kill -9, while the lock is still taken; also with a further descriptor")
+    void survivesKill(String descriptor) throws IOException {
+        List<String> command = Stream.concat(
+                        Stream.of("sh", "-c", "exec \"$0\" \"$@\" " + descriptor, installation.launcher.toString()),
+                        scene.run(BARE_ORPHAN + STUBBORN, "--lease", "10m").stream())
+                .toList();
+        Started rlock = installation.start(Map.of(), command);
         scene.awaitStart();
         assertThat(scene.survivors()).hasSize(6);
 

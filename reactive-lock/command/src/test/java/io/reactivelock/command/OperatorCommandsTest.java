@@ -65,6 +65,22 @@ class OperatorCommandsTest {
     }
 
     @Test
+    @DisplayName("ls prints a long name whole, and widens no other row for it")
+    void listsLongName() {
+        String longName = name + ":" + "x".repeat(400);
+        take(longName, LONG);
+        take(name + ":b", LONG);
+
+        Call list = new Call("", "ls", name);
+
+        assertThat(list.code()).isZero();
+        assertThat(list.out().lines().filter(line -> line.length() > 120))
+                .singleElement()
+                .asString()
+                .startsWith(longName + "  ");
+    }
+
+    @Test
     @DisplayName("O2: ls puts queues first, keeps its limit, and shows a mark of direction as a code point")
     void lists() {
         take(name + ":a\u202e", LONG);

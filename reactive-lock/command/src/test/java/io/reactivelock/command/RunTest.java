@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.operate.Revocation;
+import io.reactivelock.operate.RevokeStep;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.testservers.RedisServer;
@@ -153,6 +154,34 @@ class RunTest {
         assertThat(Call.run(scene.run("echo >>started", "-n", "--keep", "10m")).code())
                 .isEqualTo(75);
         assertThat(scene.lines("started")).hasSize(1);
+    }
+
+    @Test
+    @DisplayName("O6: with --keep, lets a revocation free the lock of a finished job at once")
+    void reportsFinishedJob() {
+        assertThat(Call.run(scene.run("false", "--keep", "12h")).code()).isOne();
+
+        assertThat(OPERATOR.revoke(revocation().afterLease())
+                        .map(RevokeStep::kind)
+                        .takeUntil(RevokeStep.Kind.WAITING::equals)
+                        .collectList()
+                        .block(PATIENCE))
+                .doesNotContain(RevokeStep.Kind.WAITING);
+        assertThat(scene.isHeld()).isFalse();
+    }
+
+    @Test
+    @DisplayName("with --verbose, names the holder of a wait")
+    void namesHolder() throws IOException {
+        Call first = Call.run(scene.run(OBEDIENT));
+        scene.awaitStart();
+        Call second = Call.run(scene.run("true", "--verbose"));
+
+        Scene.await("the holder", () -> second.err().contains("is held by rlock sh on "));
+
+        scene.stop();
+        assertThat(List.of(first.code(), second.code())).containsOnly(0);
+        assertThat(second.err()).contains("got lock '" + scene.name + "' with token");
     }
 
     @Test
