@@ -105,9 +105,7 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
         if (!properties.showValues().isShown(caller, properties.roles())) {
             return reader.masked();
         }
-        return endpoint.sanitizes()
-                ? reader.masked(name -> endpoint.hides(name, true))
-                : reader;
+        return endpoint.sanitizes() ? reader.masked(name -> endpoint.hides(name, true)) : reader;
     }
 
     /** Fits the principal's name to the page's rule, so that an odd name does not keep its user from the page. */
