@@ -48,9 +48,7 @@ final class RedisDriver {
             RedisClusterClient client = clusterClient(address);
             return guard(client, () -> RedisFencingGuard.create(client.connect().reactive()));
         }
-        RedisURI uri = uri(address);
-        uri.setTimeout(TIMEOUT);
-        RedisClient client = client(address, uri);
+        RedisClient client = client(address, withTimeout(uri(address), address));
         return guard(client, () -> RedisFencingGuard.create(client.connect().reactive()));
     }
 
@@ -76,13 +74,21 @@ final class RedisDriver {
         }
         List<RedisURI> seeds = address.hosts().stream()
                 .map(host -> complete(RedisURI.Builder.redis(host.name(), host.port()), address))
+                .map(seed -> withTimeout(seed, address))
                 .toList();
-        seeds.forEach(seed -> seed.setTimeout(TIMEOUT));
         ClusterClientOptions options =
                 ClusterClientOptions.builder().sslOptions(ssl(address)).build();
         RedisClusterClient client = RedisClusterClient.create(seeds);
         client.setOptions(options);
         return client;
+    }
+
+    /** Shortens Lettuce's default of a minute, unless the address has its own timeout. */
+    private static RedisURI withTimeout(RedisURI uri, Address address) {
+        if (!address.parameters().containsKey("timeout")) {
+            uri.setTimeout(TIMEOUT);
+        }
+        return uri;
     }
 
     private static SslOptions ssl(Address address) {
