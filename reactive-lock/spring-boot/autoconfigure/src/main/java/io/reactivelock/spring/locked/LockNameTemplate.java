@@ -17,9 +17,8 @@ import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.ParameterNameDiscoverer;
 import org.springframework.expression.BeanResolver;
 import org.springframework.expression.EvaluationContext;
-import org.springframework.expression.EvaluationException;
 import org.springframework.expression.Expression;
-import org.springframework.expression.ParseException;
+import org.springframework.expression.ExpressionException;
 import org.springframework.expression.ParserContext;
 import org.springframework.expression.PropertyAccessor;
 import org.springframework.expression.TypedValue;
@@ -47,6 +46,11 @@ final class LockNameTemplate {
 
     private static final Set<String> ALWAYS_THERE = Set.of("#root", "#this");
 
+    /** SpEL limits the length of an expression, but not its depth, and parses and evaluates by recursion. */
+    private static final String TOO_DEEP = "it is nested too deeply";
+
+    private static final int LONGEST_QUOTE = 200;
+
     private final String text;
     private final Method method;
     private final List<Expression> parts;
@@ -70,18 +74,25 @@ final class LockNameTemplate {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("the lock name is missing");
         }
-        Expression whole;
         try {
-            whole = PARSER.parseExpression(text, ParserContext.TEMPLATE_EXPRESSION);
-        } catch (ParseException e) {
-            throw new IllegalArgumentException("the lock name cannot be parsed: " + e.getMessage(), e);
+            Expression whole = expression(text);
+            List<Expression> parts = whole instanceof CompositeStringExpression composite
+                    ? Arrays.asList(composite.getExpressions())
+                    : List.of(whole);
+            LockNameTemplate template = new LockNameTemplate(text, method, parts);
+            template.requireParameters();
+            return template;
+        } catch (StackOverflowError e) {
+            throw new IllegalArgumentException("the lock name cannot be parsed: " + TOO_DEEP);
         }
-        List<Expression> parts = whole instanceof CompositeStringExpression composite
-                ? Arrays.asList(composite.getExpressions())
-                : List.of(whole);
-        LockNameTemplate template = new LockNameTemplate(text, method, parts);
-        template.requireParameters();
-        return template;
+    }
+
+    private static Expression expression(String text) {
+        try {
+            return PARSER.parseExpression(text, ParserContext.TEMPLATE_EXPRESSION);
+        } catch (RuntimeException e) { // some mistakes fail an assertion of the parser
+            throw new IllegalArgumentException("the lock name cannot be parsed: " + reason(e), e);
+        }
     }
 
     /** {@return the name if it is the same for all calls, or empty if it contains an expression} */
@@ -92,7 +103,8 @@ final class LockNameTemplate {
     /**
      * Computes the lock name for one call.
      *
-     * @throws IllegalArgumentException if an expression fails or evaluates to null
+     * @throws IllegalArgumentException if an expression fails or evaluates to null; an unchecked exception of the
+     *     application's own method passes unchanged
      */
     String name(@Nullable Object target, @Nullable Object[] args, BeanResolver beans) {
         if (constant) {
@@ -107,20 +119,46 @@ final class LockNameTemplate {
     }
 
     private String value(Expression part, CallContext context) {
+        String value;
         try {
-            String value = part.getValue(context, String.class);
-            if (value == null) {
-                throw new IllegalArgumentException(where(part) + "is null");
+            value = part.getValue(context, String.class);
+        } catch (RuntimeException | IllegalAccessError e) { // that error reports an assignment to a method call
+            if (e instanceof ExpressionException || isOfTheExpression(e)) {
+                throw new IllegalArgumentException(where(part) + "cannot be computed: " + reason(e), e);
             }
-            return value;
-        } catch (EvaluationException e) {
-            throw new IllegalArgumentException(where(part) + "cannot be computed: " + e.getMessage(), e);
+            throw e;
+        } catch (StackOverflowError e) {
+            throw new IllegalArgumentException(where(part) + "cannot be computed: " + TOO_DEEP);
         }
+        if (value == null) {
+            throw new IllegalArgumentException(where(part) + "is null");
+        }
+        return value;
+    }
+
+    /** SpEL passes on the exceptions of its operators and of the JDK unwrapped, like those of the application. */
+    private static boolean isOfTheExpression(Throwable failure) {
+        return Stream.of(failure.getStackTrace())
+                .map(StackTraceElement::getClassName)
+                .filter(type -> !type.startsWith("java.") && !type.startsWith("jdk."))
+                .filter(type -> !type.startsWith("org.springframework.util."))
+                .findFirst()
+                .map(type -> type.startsWith("org.springframework.expression."))
+                // The JVM drops the trace of its own exceptions in hot code.
+                .orElseGet(() -> failure.getClass().getPackageName().equals("java.lang"));
+    }
+
+    /** Keeps the end of the message, because SpEL starts with the whole expression. */
+    private static String reason(Throwable failure) {
+        String message =
+                failure instanceof ExpressionException ? String.valueOf(failure.getMessage()) : failure.toString();
+        int excess = message.length() - 2 * LONGEST_QUOTE;
+        return excess > 0 ? "..." + message.substring(excess) : message;
     }
 
     private String where(Expression part) {
-        return "#{" + StringUtils.truncate(part.getExpressionString(), 200) + "} in the lock name '"
-                + StringUtils.truncate(text, 200) + "' ";
+        return "#{" + StringUtils.truncate(part.getExpressionString(), LONGEST_QUOTE) + "} in the lock name '"
+                + StringUtils.truncate(text, LONGEST_QUOTE) + "' ";
     }
 
     /**
@@ -155,7 +193,8 @@ final class LockNameTemplate {
                 Stream.concat(used.variables().stream(), used.properties().stream())
                         .findFirst()
                         .ifPresent(name -> {
-                            throw new IllegalArgumentException(unknown(name, variables));
+                            throw new IllegalArgumentException(
+                                    unknown(StringUtils.truncate(name, LONGEST_QUOTE), variables));
                         });
             } else {
                 requireNoExpression(part.getExpressionString(), variables);
