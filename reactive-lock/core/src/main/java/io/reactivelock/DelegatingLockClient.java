@@ -90,6 +90,11 @@ public abstract class DelegatingLockClient implements LockClient {
     }
 
     @Override
+    public Mono<Void> forgetUnused(String prefix, Duration unused) {
+        return locks.forgetUnused(prefix, unused);
+    }
+
+    @Override
     public Mono<Void> close() {
         return locks.close();
     }

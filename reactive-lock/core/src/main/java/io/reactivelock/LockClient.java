@@ -158,6 +158,22 @@ public interface LockClient {
         return Optional.empty();
     }
 
+    /**
+     * Deletes what the store keeps for unused locks whose names start with a prefix. The call is optional: an active
+     * client does this for all names every ten minutes, an hour after their last use. Only the SQL stores need it.
+     *
+     * <p>Each subscription deletes in bounded steps, and completes after the last. Fails with
+     * {@link LockBackendException} if a step fails. Cancelling stops after the current step. The next token of a deleted
+     * name comes from the server's clock, so choose a time longer than any backward step of that clock.
+     *
+     * @param prefix the start of the names; it follows the rules for a lock name
+     * @param unused how long a name must have been unused, from zero to 365 days
+     * @return a {@code Mono} that completes when the names are deleted; by default at once
+     */
+    default Mono<Void> forgetUnused(String prefix, Duration unused) {
+        return Mono.empty();
+    }
+
     /** {@return the lease times that the backend supports; by default, all that a request accepts} */
     default LeaseTimes leaseTimes() {
         return new LeaseTimes(Duration.ofMillis(10), Duration.ofDays(365), Duration.ofMillis(1));

@@ -52,6 +52,7 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
     public void run() {
         sent = session.runtime.clock.timestamp();
         session.runtime.timers.schedule(this, sent.nanos() + LeaseTerms.validityNanos(request));
+        session.unusedNames.sweepIfDue(sent.nanos()); // first, because the reply can run the holder's work
         ForeignCode.subscribe(this::call, this);
     }
 

@@ -25,6 +25,7 @@ final class BackendSession {
     final NamedLocks locks;
     final RenewalBatcher renewals;
     final BackendSignals signals;
+    final UnusedNames unusedNames;
     final RepeatedWarning failedCompensation;
 
     private volatile boolean replied;
@@ -37,6 +38,7 @@ final class BackendSession {
         locks = new NamedLocks(runtime.pendingWork);
         renewals = new RenewalBatcher(backend, runtime);
         signals = new BackendSignals(waitQueue, backend.lossSignals().orElse(null), runtime);
+        unusedNames = new UnusedNames(backend, runtime);
         failedCompensation = new RepeatedWarning(
                 LOG, "Could not release an unclaimed grant; it expires after its lease time", runtime.clock::nanos);
     }

@@ -110,6 +110,12 @@ public final class DefaultLockClient implements LockClient {
     }
 
     @Override
+    public Mono<Void> forgetUnused(String prefix, Duration unused) {
+        Durations.require("unused time", unused, Duration.ZERO);
+        return lockSession.unusedNames.forget(LockName.require(prefix), unused);
+    }
+
+    @Override
     public LeaseTimes leaseTimes() {
         return leaseTimes;
     }

@@ -37,8 +37,8 @@ final class LeaseTerms {
                 LockRequest.of(request.name()).waitTime(request.waitTime()).withoutRenewal();
         LockRequest next = plain.leaseTime(leaseTime);
         if (!request.driftMargin().equals(plain.leaseTime(request.leaseTime()).driftMargin())) {
-            double share =
-                    (double) request.driftMargin().toNanos() / request.leaseTime().toNanos();
+            double share = (double) request.driftMargin().toNanos()
+                    / request.leaseTime().toNanos();
             next = next.driftMargin(Duration.ofNanos(Math.max(1, (long) (leaseTime.toNanos() * share))));
         }
         long longest = Math.max(1, validityNanos(next) / 3);

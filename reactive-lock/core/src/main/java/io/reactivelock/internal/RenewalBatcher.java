@@ -159,7 +159,11 @@ final class RenewalBatcher extends TimerEntry {
         }
         if (result instanceof RenewalResult.Renewed renewed) {
             Duration limit = round.provable.getOrDefault(result.holder(), renewed.leaseTime());
-            lock.onRenewed(limit.compareTo(renewed.leaseTime()) < 0 ? new RenewalResult.Renewed(result.holder(), limit) : renewed, sent);
+            lock.onRenewed(
+                    limit.compareTo(renewed.leaseTime()) < 0
+                            ? new RenewalResult.Renewed(result.holder(), limit)
+                            : renewed,
+                    sent);
         } else {
             lock.onTaken(result.holder());
         }

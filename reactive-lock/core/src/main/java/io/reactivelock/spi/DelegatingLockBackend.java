@@ -1,6 +1,7 @@
 package io.reactivelock.spi;
 
 import io.reactivelock.Holder;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -68,6 +69,11 @@ public abstract class DelegatingLockBackend implements LockBackend {
     @Override
     public Optional<LockBackend> permits() {
         return backend.permits();
+    }
+
+    @Override
+    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return backend.forgetUnused(prefix, unused);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.reactivelock.spi;
 
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import reactor.core.publisher.Flux;
@@ -91,6 +92,19 @@ public interface LockBackend {
      */
     default Optional<LockBackend> permits() {
         return Optional.empty();
+    }
+
+    /**
+     * Deletes a bounded part of what the store keeps for unused lock names. Held and awaited locks stay, and so does a
+     * token that the store could not exceed without its record. A client calls this method regularly for all names.
+     *
+     * @param prefix the start of the names of exclusive locks, or empty for all data, including permits and notes
+     * @param unused how long a name must have been unused
+     * @return whether another call may delete more; never empty. By default false, for a store that forgets names by
+     *     itself or must keep them
+     */
+    default Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return Mono.just(false);
     }
 
     /** {@return the guarantee of this backend when its servers fail} */

@@ -3,6 +3,7 @@ package io.reactivelock.integration;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.BlockingRequests;
 import io.reactivelock.fencing.FencingGuard;
 import java.time.Duration;
@@ -12,11 +13,17 @@ import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /** The settings of a registry, and the order of a thread's first entry: the old lock, then the lease. */
 final class Acquirer {
+    private static final Logger LOG = Loggers.getLogger(LeaseLockRegistry.class);
+    private static final Duration LONGEST_AGE = Duration.ofDays(365);
+
     private final LockClient locks;
     private final LockRequest template;
     private final @Nullable FencingGuard guard;
@@ -54,9 +61,19 @@ final class Acquirer {
         renewing = true;
     }
 
-    void expireOldLocks(long age) {
+    /** A failure is only logged: Spring's registries never throw here, and the client's own sweep follows anyway. */
+    void expireUnused(long age) {
         if (old instanceof ExpirableLockRegistry<?> expirable) {
             expirable.expireUnusedOlderThan(age);
+        }
+        Duration unused = Duration.ofMillis(Math.min(Math.max(0, age), LONGEST_AGE.toMillis()));
+        Mono<Void> deletion = locks.forgetUnused(LockKey.start(template.name()), unused)
+                .doOnError(e -> LOG.warn("Could not delete the unused locks of registry '" + template.name() + "'", e))
+                .onErrorComplete();
+        if (BlockingCalls.isOnEventLoop()) {
+            deletion.subscribe();
+        } else {
+            BlockingCalls.awaitUninterruptibly(deletion);
         }
     }
 
@@ -71,7 +88,8 @@ final class Acquirer {
     /** The lease always renews, so a lock can outlast the store's longest lease. {@link Hold} ends it in time. */
     LockRequest request(LockKey key, Duration ttl) {
         Duration checked = LockRequest.of(key.name()).leaseTime(ttl).leaseTime();
-        Duration interval = template.renewalInterval().orElse(template.leaseTime().dividedBy(3));
+        Duration interval =
+                template.renewalInterval().orElse(template.leaseTime().dividedBy(3));
         return BlockingRequests.of(
                 template.name(key.name()), BlockingRequests.leaseTime(checked, locks.leaseTimes()), interval);
     }

@@ -183,14 +183,16 @@ public final class LeaseLockRegistry
     }
 
     /**
-     * Passes the call to the registry of {@link #alsoLock}, if there is one. This registry has nothing to expire: it
-     * forgets a key as soon as no thread holds or awaits it.
+     * Deletes the rows of this registry's unused keys in an SQL store, as {@link LockClient#forgetUnused} does, and
+     * passes the call to the registry of {@link #alsoLock}. The call is optional: an active client deletes such rows
+     * after an hour, and the registry keeps no unused key in memory. It waits for the store, except on an event loop,
+     * and only logs a failure.
      *
      * @param age the time since the last use, in milliseconds
      */
     @Override
     public void expireUnusedOlderThan(long age) {
-        acquirer.expireOldLocks(age);
+        acquirer.expireUnused(age);
     }
 
     int keysInUse() {

@@ -28,12 +28,17 @@ record LockKey(String text, String name) {
         }
     }
 
+    /** Returns the start of all lock names of a registry. */
+    static String start(String prefix) {
+        return prefix + ':';
+    }
+
     static LockKey of(String prefix, Object key) {
         String text = textOf(Objects.requireNonNull(key, "lockKey"));
-        String plain = prefix + ':' + text;
+        String plain = start(prefix) + text;
         // A key that looks like a hash is hashed too, so that it cannot share the lock of another key.
         boolean fits = !text.startsWith(HASHED) && isLockName(plain);
-        return new LockKey(text, fits ? plain : prefix + ':' + HASHED + sha256(text));
+        return new LockKey(text, fits ? plain : start(prefix) + HASHED + sha256(text));
     }
 
     private static String textOf(Object key) {

@@ -224,10 +224,8 @@ final class OldLock {
     }
 
     private Optional<Order> orderWithin(Duration time) {
-        return BlockingCalls.awaitUninterruptibly(orders.asFlux()
-                .filter(order -> !order.done().isDone())
-                .next()
-                .timeout(time, Mono.empty()));
+        return BlockingCalls.awaitUninterruptibly(
+                orders.asFlux().filter(order -> !order.done().isDone()).next().timeout(time, Mono.empty()));
     }
 
     @Override

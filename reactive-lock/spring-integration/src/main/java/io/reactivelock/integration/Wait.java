@@ -20,6 +20,7 @@ record Wait(long deadline, boolean interruptible) {
     }
 
     /** A step that waits. */
+    @FunctionalInterface
     interface Call {
         boolean within(Wait wait) throws InterruptedException;
     }

@@ -12,7 +12,6 @@ import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import io.reactivelock.sql.internal.SqlValues;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -21,9 +20,6 @@ import reactor.core.publisher.Mono;
 
 /** The directory of locks or of permits, on pooled connections. (O1, O2, O3) */
 final class MySqlDirectory implements LockDirectory, LockListing {
-    /** No text in UTF-8 has this byte, so it sorts after every continuation of a prefix. */
-    private static final byte HIGHEST = (byte) 0xff;
-
     private final DirectorySql sql;
     private final MySqlConnections connections;
 
@@ -51,8 +47,7 @@ final class MySqlDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         byte[] after = bytes(Objects.requireNonNullElse(cursor, ""));
         byte[] lowest = bytes(prefix);
-        byte[] highest = Arrays.copyOf(lowest, lowest.length + 1);
-        highest[lowest.length] = HIGHEST;
+        byte[] highest = MySqlValues.aboveAllWith(prefix);
         MySqlCall<byte[]> stepEnd = MySqlCall.rows(
                 NO_LOCK, sql.stepEnd(), List.of(after, lowest, highest), row -> SqlValues.value(row, 0, byte[].class));
         return connections.onPool(stepEnd).flatMap(end -> {

@@ -165,7 +165,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     /**
      * Deletes the rows of up to 10,000 lock names that have not been used for the given time, and the rows that dead
-     * clients have left. Call it regularly if you use many short-lived names, such as {@code order:42}.
+     * clients have left. An active client does this by itself, an hour after the last use.
      *
      * <p>The next fencing token of a deleted name comes from the server's clock. Choose a time longer than any backward
      * step of that clock, so that tokens keep rising.
@@ -181,6 +181,13 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
                 .onPool(MySqlNotes.clean(age, CLEANED_PER_CALL))
                 .then(connections.onPool(MySqlPermits.clean(age, CLEANED_PER_CALL)))
                 .then(connections.onlyRow(LockCalls.clean(age, CLEANED_PER_CALL)));
+    }
+
+    @Override
+    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return prefix.isEmpty()
+                ? clean(unused).map(rows -> rows == CLEANED_PER_CALL)
+                : UnusedRows.delete(connections, prefix, unused);
     }
 
     @Override

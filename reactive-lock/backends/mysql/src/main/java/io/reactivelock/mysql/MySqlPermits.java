@@ -113,6 +113,11 @@ final class MySqlPermits implements LockBackend, WaitQueue {
     }
 
     @Override
+    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return prefix.isEmpty() ? locks.forgetUnused(prefix, unused) : Mono.just(false);
+    }
+
+    @Override
     public Consistency consistency() {
         return locks.consistency();
     }

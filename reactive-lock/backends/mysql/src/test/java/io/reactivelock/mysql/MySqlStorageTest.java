@@ -9,6 +9,7 @@ import static io.reactivelock.mysql.MySqlFixture.holder;
 import static io.reactivelock.mysql.MySqlFixture.literal;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static io.reactivelock.mysql.MySqlFixture.token;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -200,6 +202,28 @@ class MySqlStorageTest {
 
             assertThat(get(fixture.backend.clean(Duration.ofDays(1)))).isZero();
         }
+    }
+
+    @Test
+    @DisplayName("D11: the backend deletes the unused names of a prefix in steps, and a sweep those of all prefixes")
+    void forgetsUnusedNames() {
+        fixture.tryAcquire("a:held", holder());
+        Holder holder = holder();
+        fixture.tryAcquire("a:recent", holder);
+        fixture.release("a:recent", holder);
+        String old =
+                IntStream.range(0, 501).mapToObj(i -> "('a:" + i + "', 7, 1)").collect(joining(", "));
+        fixture.execute("INSERT INTO reactive_lock (name, token, held_until)"
+                + " VALUES ('a:ahead', 9e18, 1), ('b:old', 7, 1), " + old);
+        String names = "SELECT CAST(name AS CHAR) FROM reactive_lock ORDER BY name";
+
+        assertThat(get(fixture.backend.forgetUnused("a:", Duration.ofHours(1)))).isTrue();
+        assertThat(get(fixture.backend.forgetUnused("a:", Duration.ofHours(1)))).isFalse();
+        assertThat(fixture.database.execute(names)).containsExactly("a:ahead", "a:held", "a:recent", "b:old");
+
+        get(fixture.backend.forgetUnused("a:", Duration.ZERO));
+        get(fixture.backend.permits().orElseThrow().forgetUnused("", Duration.ofHours(1)));
+        assertThat(fixture.database.execute(names)).containsExactly("a:ahead", "a:held");
     }
 
     @Test

@@ -147,8 +147,8 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     }
 
     /**
-     * Deletes the rows of up to 10,000 lock names that have not been used for the given time. Call it regularly if you
-     * use many short-lived names, such as {@code order:42}.
+     * Deletes the rows of up to 10,000 lock names that have not been used for the given time. An active client does
+     * this by itself, an hour after the last use.
      *
      * <p>The next fencing token of a deleted name comes from the server's clock. Choose a time longer than any backward
      * step of that clock, so that tokens keep rising.
@@ -161,6 +161,13 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     public Mono<Long> clean(Duration unused) {
         Duration age = BackendTimes.requireUnused(unused);
         return onlyRow(LockCalls.clean(age, CLEANED_PER_CALL));
+    }
+
+    @Override
+    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        Mono<Long> deleted =
+                prefix.isEmpty() ? clean(unused) : onlyRow(LockCalls.forget(prefix, unused, CLEANED_PER_CALL));
+        return deleted.map(rows -> rows == CLEANED_PER_CALL);
     }
 
     @Override

@@ -106,6 +106,11 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     }
 
     @Override
+    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return prefix.isEmpty() ? locks.forgetUnused(prefix, unused) : Mono.just(false);
+    }
+
+    @Override
     public Consistency consistency() {
         return locks.consistency();
     }

@@ -320,6 +320,27 @@ class PostgresEnvironmentTest {
     }
 
     @Test
+    @DisplayName("D11: the backend deletes the unused names of a prefix, and a sweep those of all prefixes")
+    void forgetsUnusedNames() {
+        Holder holder = holder();
+        fixture.tryAcquire("a:held", holder);
+        long last = PostgresFixture.token(fixture.tryAcquire("a:recent", holder));
+        fixture.release("a:recent", holder);
+        fixture.execute("INSERT INTO reactive_lock (name, token, queued, held_until) VALUES ('a:old', 7, 0, 'epoch'),"
+                + " ('a:ahead', 9e18, 0, 'epoch'), ('a:awaited', 7, 1, 'epoch'), ('b:old', 7, 0, 'epoch')");
+        String names = "SELECT string_agg(name, ' ' ORDER BY name) FROM reactive_lock";
+
+        assertThat(get(fixture.backend.forgetUnused("a:", Duration.ofHours(1)))).isFalse();
+        assertThat(fixture.query(names)).isEqualTo("a:ahead a:awaited a:held a:recent b:old");
+
+        get(fixture.backend.forgetUnused("a:", Duration.ZERO));
+        get(fixture.backend.permits().orElseThrow().forgetUnused("", Duration.ofHours(1)));
+        assertThat(fixture.query(names)).isEqualTo("a:ahead a:held");
+        assertThat(PostgresFixture.token(fixture.tryAcquire("a:recent", holder())))
+                .isGreaterThan(last);
+    }
+
+    @Test
     @DisplayName("D5: rows of names that nobody uses go, and their tokens go on rising")
     void clean() {
         Holder holder = holder();

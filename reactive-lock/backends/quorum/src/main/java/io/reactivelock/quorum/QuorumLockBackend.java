@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -171,6 +172,18 @@ public final class QuorumLockBackend implements LockBackend {
     @Override
     public Mono<Void> ping() {
         return Mono.defer(() -> members.agree("ping", QuorumMember::ping)).then();
+    }
+
+    /** Asks all servers. A server that fails keeps its names until a later call. */
+    @Override
+    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return Flux.fromIterable(members.all())
+                .flatMapDelayError(
+                        member -> member.backend.forgetUnused(prefix, unused),
+                        members.all().size(),
+                        1)
+                .onErrorMap(e -> Exceptions.unwrapMultiple(e).get(0))
+                .reduce(false, Boolean::logicalOr);
     }
 
     @Override

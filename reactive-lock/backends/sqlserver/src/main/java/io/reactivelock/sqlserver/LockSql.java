@@ -66,6 +66,17 @@ final class LockSql {
                 AND (released = @holder OR holder = @holder AND held_until > SYSUTCDATETIME())
             """;
 
+    /** Stays below the 5,000 row locks at which the server locks the table. */
+    static final int FORGOTTEN_PER_STEP = 1_000;
+
+    /** Deletes unused rows. A row stays if its token is ahead of the clock, because the next token must exceed it. */
+    static final String FORGET = """
+            DELETE TOP (%1$d) FROM reactive_lock WITH (ROWLOCK)
+            OUTPUT deleted.token
+            WHERE name >= @first AND name < @below AND token < %2$s - @micros
+                AND DATEDIFF_BIG(microsecond, held_until, SYSUTCDATETIME()) > @micros
+            """.formatted(FORGOTTEN_PER_STEP, CLOCK);
+
     /** The number of rows that a step of a pass covers, held or not. */
     static final int ROWS_PER_STEP = 500;
 

@@ -14,7 +14,6 @@ import io.reactivelock.sql.internal.SqlServerConnections;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,9 +24,6 @@ import reactor.core.publisher.Mono;
 
 /** The directory of the locks. Each call is one request. Waiters poll, so the table knows none. (O1, O2, O3) */
 final class SqlServerDirectory implements LockDirectory, LockListing {
-    /** No UTF-8 text has this byte, so a prefix with it sorts after all names of the prefix. */
-    private static final byte ABOVE_ALL_TEXT = (byte) 0xFF;
-
     private final SqlServerConnections connections;
 
     SqlServerDirectory(SqlServerConnections connections) {
@@ -48,9 +44,8 @@ final class SqlServerDirectory implements LockDirectory, LockListing {
     @Override
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         String first = cursor != null && cursor.startsWith(prefix) ? cursor : prefix;
-        byte[] from = first.isEmpty() ? new byte[] {0} : bytes(first);
-        byte[] below = Arrays.copyOf(bytes(prefix), bytes(prefix).length + 1);
-        below[below.length - 1] = ABOVE_ALL_TEXT;
+        byte[] from = StoredBytes.from(first);
+        byte[] below = StoredBytes.aboveAllWith(prefix);
         return read("", LockSql.LIST, statement -> statement.bind("first", from).bind("below", below))
                 .map(SqlServerDirectory::page);
     }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -159,6 +160,20 @@ public final class SqlServerLockBackend implements LockBackend {
                         row -> true)
                 .next()
                 .defaultIfEmpty(false);
+    }
+
+    @Override
+    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return send(
+                        "",
+                        LockSql.FORGET,
+                        statement -> statement
+                                .bind("first", StoredBytes.from(prefix))
+                                .bind("below", StoredBytes.aboveAllWith(prefix))
+                                .bind("micros", TimeUnit.MICROSECONDS.convert(unused)),
+                        row -> true)
+                .count()
+                .map(rows -> rows == LockSql.FORGOTTEN_PER_STEP);
     }
 
     private <T> Flux<T> send(String lockName, String sql, UnaryOperator<Statement> bind, Function<Row, T> read) {

@@ -113,6 +113,18 @@ class SqlServerRepliesTest implements MovedEndpointContract {
                         assertThat(sql).startsWith("SET LOCK_TIMEOUT 2000;").doesNotContain("HOLDLOCK"));
     }
 
+    @Test
+    @DisplayName("D11: deletes unused names in one statement, and reports its failure")
+    void forgetsUnusedNames() {
+        script = exchange -> exchange.row(42L);
+        assertThat(backend.forgetUnused("", Duration.ofHours(1)).block(PATIENCE))
+                .isFalse();
+        assertThat(sent).singleElement().asString().endsWith(LockSql.FORGET);
+
+        script = exchange -> exchange.error(229, 14);
+        fails(backend.forgetUnused("order:", Duration.ZERO), Kind.PERMANENT);
+    }
+
     private void failsWith(Map<Integer, Integer> severities, Kind kind) {
         severities.forEach((number, severity) -> {
             script = exchange -> exchange.error(number, severity);

@@ -34,12 +34,17 @@ public final class BlockingCalls {
      * @throws IllegalStateException on an event loop of Netty, or a non-blocking thread of Reactor
      */
     public static void requireBlockingThread(String call) {
-        if (Schedulers.isInNonBlockingThread() || NettyThreads.isInEventLoop()) {
+        if (isOnEventLoop()) {
             throw new IllegalStateException(call + " blocks, so it must not run on the event loop '"
                     + Thread.currentThread().getName()
                     + "'; call it on a worker or virtual thread, for example with"
                     + " subscribeOn(Schedulers.boundedElastic()), or use LockClient, which does not block");
         }
+    }
+
+    /** {@return whether the current thread must not wait} */
+    public static boolean isOnEventLoop() {
+        return Schedulers.isInNonBlockingThread() || NettyThreads.isInEventLoop();
     }
 
     /**
