@@ -357,8 +357,13 @@ class ReactiveLockProviderTest {
     void enteredAgain() {
         run(provider, job("a"), () -> {
             Lease outer = currentLease();
-            run(provider, job("b"), () -> run(provider, job("a"), () -> assertThat(currentLease("a"))
-                    .isSameAs(outer)));
+            run(
+                    provider,
+                    job("b"),
+                    () -> run(
+                            provider,
+                            job("a"),
+                            () -> assertThat(currentLease("a")).isSameAs(outer)));
             assertThatIllegalStateException().isThrownBy(() -> currentLease("b"));
         });
     }

@@ -3,6 +3,7 @@ package io.reactivelock.integration;
 import static io.reactivelock.integration.Worker.PATIENCE;
 import static io.reactivelock.integration.Worker.canTake;
 import static io.reactivelock.integration.Worker.until;
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static java.util.concurrent.TimeUnit.DAYS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
@@ -61,7 +62,7 @@ class LeaseLockTest {
     void forgetsEveryKey() {
         assertThat(registry.keysInUse()).isZero();
         locks.close().subscribe();
-        time.advanceTimeBy(Duration.ofMinutes(1));
+        time.advanceTimeBy(ofMinutes(1));
     }
 
     @Test
@@ -70,6 +71,7 @@ class LeaseLockTest {
         lock.lock();
         Lease lease = registry.lease("key");
         registry.expireUnusedOlderThan(0);
+        assertThat(registry.obtain("key")).isSameAs(lock);
         assertThat(registry.obtain("key").tryLock(0, MILLISECONDS)).isTrue();
         assertThat(registry.lease("key")).isSameAs(lease);
 
@@ -174,9 +176,9 @@ class LeaseLockTest {
         DistributedLock expiring = manual.obtain("key");
         expiring.lock(ofSeconds(4));
         if (call.equals("renewLock")) {
-            manual.renewLock("key", ofSeconds(600));
+            manual.renewLock("key", ofMinutes(10));
         } else {
-            expiring.lock(ofSeconds(600));
+            expiring.lock(ofMinutes(10));
             expiring.unlock();
         }
         network.always(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
@@ -201,11 +203,11 @@ class LeaseLockTest {
     void reentryInAnOutage() throws Exception {
         network.always(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
         Worker<?> holder = Worker.start(() -> {
-            lock.lock(ofSeconds(6_000));
-            assertThat(lock.tryLock(Duration.ZERO, ofSeconds(6_000))).isTrue();
+            lock.lock(ofMinutes(100));
+            assertThat(lock.tryLock(Duration.ZERO, ofMinutes(100))).isTrue();
             lock.unlock();
-            assertThatThrownBy(() -> lock.lock(ofSeconds(9_000))).isInstanceOf(CannotAcquireLockException.class);
-            assertThatThrownBy(() -> registry.renewLock("key", ofSeconds(9_000)))
+            assertThatThrownBy(() -> lock.lock(ofMinutes(150))).isInstanceOf(CannotAcquireLockException.class);
+            assertThatThrownBy(() -> registry.renewLock("key", ofMinutes(150)))
                     .isInstanceOf(DataAccessResourceFailureException.class);
             lock.unlock();
             return true;
@@ -233,7 +235,7 @@ class LeaseLockTest {
     @Test
     @DisplayName("ends a time to live after its thread has died, also for the threads of this registry")
     void deadThread() throws Exception {
-        Worker<Boolean> forgetful = Worker.start(() -> lock.tryLock() && lock.tryLock());
+        Worker<Boolean> forgetful = Worker.start(() -> lock.tryLock() && lock.tryLock(0, SECONDS));
         assertThat(forgetful.result()).isTrue();
         forgetful.thread().join();
         time.advanceTimeBy(ofSeconds(30));
@@ -250,7 +252,7 @@ class LeaseLockTest {
                 locks, LockRequest.of("app").withoutRenewal().maxHold(ofSeconds(50)));
         limited.obtain("key").lock();
         time.advanceTimeBy(ofSeconds(20));
-        limited.renewLock("key", ofSeconds(600));
+        limited.renewLock("key", ofMinutes(10));
         time.advanceTimeBy(ofSeconds(30));
         assertThat(store.heldBy(NAME)).isEmpty();
         assertThatThrownBy(limited.obtain("key")::unlock).isInstanceOf(ConcurrentModificationException.class);
@@ -270,7 +272,7 @@ class LeaseLockTest {
         awaitQueued(waiter);
         long attempts = store.calls(LockOperation.TRY_ACQUIRE);
         waiter.thread().interrupt();
-        time.advanceTimeBy(Duration.ofMinutes(5));
+        time.advanceTimeBy(ofMinutes(5));
         assertThat(waiter.task()).isNotDone();
         assertThat(store.calls(LockOperation.TRY_ACQUIRE)).isEqualTo(attempts);
 

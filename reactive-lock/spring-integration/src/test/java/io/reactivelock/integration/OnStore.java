@@ -262,7 +262,7 @@ abstract class OnStore {
         assertThat(first.keysInUse() + second.keysInUse()).isZero();
     }
 
-    private static ExecutorService virtualThreads() throws ReflectiveOperationException {
+    static ExecutorService virtualThreads() throws ReflectiveOperationException {
         if (Runtime.version().feature() < 21) {
             System.out.println("Not tested on JDK " + Runtime.version().feature() + ": a registry on virtual threads");
             return Executors.newCachedThreadPool();

@@ -34,7 +34,8 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public <T> Uni<T> withLock(LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
-        Function<Lease, Uni<? extends T>> body = body(request, work, Uni.createFrom().<T>nullItem());
+        Function<Lease, Uni<? extends T>> body =
+                body(request, work, Uni.createFrom().<T>nullItem());
         return Caller.uni(caller -> caller.isInTransaction()
                 ? Mono.error(inTransaction(request))
                 : client.withLock(request, lease -> caller.<T>work(() -> body.apply(lease))));
@@ -42,7 +43,8 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public <T> Uni<T> tryWithLock(LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
-        Function<Lease, Uni<? extends T>> body = body(request, work, Uni.createFrom().<T>nullItem());
+        Function<Lease, Uni<? extends T>> body =
+                body(request, work, Uni.createFrom().<T>nullItem());
         return Caller.uni(caller -> caller.isInTransaction()
                 ? Mono.error(inTransaction(request))
                 : client.tryWithLock(request, lease -> caller.<T>work(() -> body.apply(lease))));
@@ -50,7 +52,8 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public <T> Multi<T> withLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work) {
-        Function<Lease, Multi<? extends T>> body = body(request, work, Multi.createFrom().<T>empty());
+        Function<Lease, Multi<? extends T>> body =
+                body(request, work, Multi.createFrom().<T>empty());
         return Caller.multi(caller -> caller.isInTransaction()
                 ? Flux.error(inTransaction(request))
                 : client.withLockMany(request, lease -> caller.<T>workMany(() -> body.apply(lease))));

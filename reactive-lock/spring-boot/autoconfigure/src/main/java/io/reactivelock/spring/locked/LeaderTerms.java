@@ -125,9 +125,7 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
         return Flux.defer(() -> {
             Candidacy candidacy = candidacies.get(Objects.requireNonNull(name(method)));
             LeaderTerm term = candidacy == null ? null : candidacy.term;
-            return term == null || !term.lease().isValid()
-                    ? Flux.empty()
-                    : during(term.lease(), term.fenced(), work);
+            return term == null || !term.lease().isValid() ? Flux.empty() : during(term.lease(), term.fenced(), work);
         });
     }
 
