@@ -182,7 +182,7 @@ class VertxFencingGuardContractTest {
     @Nested
     class RoundTrips extends RoundTripContract<Database> {
         RoundTrips() {
-            super(plain, new Limits(1, 1, 3, 3, 4));
+            super(plain, new Limits(1, 1, 3, 3, 3));
         }
     }
 

@@ -42,7 +42,7 @@ abstract class VertxOnMySql extends MySqlGuardContract {
 
     @Override
     protected RoundTripContract.Limits roundTrips() {
-        return new RoundTripContract.Limits(1, 2, 3, 3, 9);
+        return new RoundTripContract.Limits(1, 2, 3, 3, 3);
     }
 
     @Nested

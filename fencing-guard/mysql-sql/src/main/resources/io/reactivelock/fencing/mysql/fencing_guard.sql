@@ -138,7 +138,54 @@ BEGIN
 END
 //
 
--- Commits the transaction that passed the check, and no other: a savepoint ends with its transaction.
+-- Like fencing_guard_begin, but without a fence. A restart replaces the transaction of an earlier call. An operation
+-- waits p_wait_seconds for a running attempt. The reply also tells whether the work has exactly the lock timeout.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_open(
+    p_restart INT, p_level VARBINARY(16), p_lock_seconds INT, p_idle_seconds INT, p_resource VARBINARY(1536),
+    p_operation VARBINARY(1536), p_wait_seconds INT)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_first INT DEFAULT 1;
+    DECLARE v_timeout BIGINT DEFAULT LEAST(CAST(@@session.innodb_lock_wait_timeout AS SIGNED), p_lock_seconds);
+    IF p_restart THEN
+        ROLLBACK AND NO CHAIN NO RELEASE;
+    ELSE
+        BEGIN
+            DECLARE EXIT HANDLER FOR 1305 BEGIN END;
+            SAVEPOINT fencing_guard_probe;
+            RELEASE SAVEPOINT fencing_guard_probe;
+            SIGNAL SQLSTATE '25001' SET MYSQL_ERRNO = 1568, MESSAGE_TEXT = 'a transaction is already open';
+        END;
+        SET @fencing_guard_idle = @@session.wait_timeout, @fencing_guard_wait = @@session.innodb_lock_wait_timeout,
+            @@session.autocommit = 0,
+            @@session.wait_timeout = LEAST(CAST(@@session.wait_timeout AS SIGNED), p_idle_seconds);
+    END IF;
+    IF p_level = 'READ_COMMITTED' THEN
+        SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    ELSEIF p_level = 'SERIALIZABLE' THEN
+        SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+    ELSEIF p_level = 'REPEATABLE_READ' THEN
+        SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;
+    ELSEIF p_level = 'READ_UNCOMMITTED' THEN
+        SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
+    END IF;
+    START TRANSACTION;
+    IF LENGTH(p_operation) > 0 THEN
+        BEGIN
+            DECLARE EXIT HANDLER FOR 1062 SET v_first = 0;
+            SET @@session.innodb_lock_wait_timeout = p_wait_seconds;
+            INSERT INTO fencing_guard_operation (resource, operation, done_at)
+            VALUES (p_resource, p_operation, UTC_TIMESTAMP(6));
+        END;
+    END IF;
+    SET @@session.innodb_lock_wait_timeout = v_timeout;
+    SAVEPOINT fencing_guard;
+    SELECT CONCAT_WS(' ', v_first, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname) AS begun,
+        IF(v_timeout = p_lock_seconds, 'exact', 'shorter') AS timeout;
+END
+//
+
+-- Commits the transaction that one of these procedures began, and no other: a savepoint ends with its transaction.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_commit()
 SQL SECURITY INVOKER
 BEGIN

@@ -30,7 +30,7 @@ class MySqlGuardTest extends R2dbcOnMySql {
     static final MySqlExtension SERVER = new MySqlExtension();
 
     MySqlGuardTest() {
-        super(SERVER::server, MySqlDatabase::r2dbcMariadbUrl, new RoundTripContract.Limits(1, 1, 3, 3, 10));
+        super(SERVER::server, MySqlDatabase::r2dbcMariadbUrl, new RoundTripContract.Limits(1, 1, 3, 3, 3));
     }
 
     @Test

@@ -44,7 +44,7 @@ class OtherDriversTest {
             super(
                     MariaDbWithMySqlDriver::start,
                     MySqlDatabase::r2dbcMysqlUrl,
-                    new RoundTripContract.Limits(2, 2, 4, 4, 12));
+                    new RoundTripContract.Limits(2, 2, 4, 4, 4));
         }
     }
 
@@ -54,7 +54,7 @@ class OtherDriversTest {
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);
 
         MySqlWithMySqlDriver() {
-            super(SERVER::server, MySqlDatabase::r2dbcMysqlUrl, new RoundTripContract.Limits(2, 2, 4, 4, 12));
+            super(SERVER::server, MySqlDatabase::r2dbcMysqlUrl, new RoundTripContract.Limits(2, 2, 4, 4, 4));
         }
     }
 
@@ -87,7 +87,7 @@ class OtherDriversTest {
             super(
                     MySqlWithPreparedStatements::start,
                     OtherDriversTest::preparing,
-                    new RoundTripContract.Limits(1, 1, 3, 3, 10));
+                    new RoundTripContract.Limits(1, 1, 3, 3, 3));
         }
     }
 }

@@ -36,8 +36,14 @@ interface Dialect {
     /** Asks the server for a foreign transaction, for a driver that does not know. Such a transaction never commits. */
     <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements);
 
-    /** Returns the form of a transaction without a fence, at READ COMMITTED. */
-    Transaction.Form unfenced(String what);
+    /** Returns the form of a transaction without a fence. After the start of the work, its begin rolls back first. */
+    Transaction.Form unfenced(String what, Isolation level);
+
+    /** Asks for the session's default level, inside a transaction that has this level. */
+    Mono<Isolation> isolation(Link<?> link);
+
+    /** Tells whether a user's text plainly ends the open transaction. */
+    boolean endsTransaction(String sql);
 
     /** Rolls back, and restores the settings of the session. */
     Mono<Void> rollBack(Link<?> link);

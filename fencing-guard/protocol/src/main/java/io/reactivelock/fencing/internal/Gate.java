@@ -4,6 +4,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -27,6 +28,7 @@ public final class Gate {
     private volatile @Nullable FencingGuardException misuse;
     private volatile @Nullable Throwable failure;
     private volatile Consumer<Throwable> onFailure = error -> {};
+    private volatile Predicate<String> isEnding = sql -> false;
 
     /**
      * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
@@ -91,6 +93,18 @@ public final class Gate {
         return isRevoked
                 ? late()
                 : misused(method + "() would have ended the transaction, which only the guard may do");
+    }
+
+    /** Sets the test of {@link #inspect}. */
+    void refuseTexts(Predicate<String> endsTransaction) {
+        isEnding = endsTransaction;
+    }
+
+    /** Throws for the text of a statement that would end the transaction, if this gate refuses such texts. */
+    public void inspect(String sql) {
+        if (isEnding.test(sql)) {
+            throw misused("the statement would have ended the transaction, which only the guard may do");
+        }
     }
 
     /** Returns the error for a request after the end of the work. Logs it, because detached code drops errors. */

@@ -34,13 +34,21 @@ final class MySqlDefinitions {
         return transactions.committed(
                 what,
                 link -> objects(link, what)
-                        .map(schema::create)
-                        .filter(missing -> !missing.isEmpty())
-                        .flatMap(missing -> {
-                            link.markUnusable(); // the mode stays in the session
-                            return link.send(MySqlSchema.MODE).then(run(link, missing));
-                        })
+                        .flatMap(existing -> create(link, existing))
                         .then(verify(link, what)));
+    }
+
+    /** A user who may not create procedures keeps the complete schema of an earlier release. */
+    private Mono<Void> create(Link<?> link, List<String> existing) {
+        List<String> missing = schema.create(existing);
+        if (missing.isEmpty()) {
+            return Mono.empty();
+        }
+        link.markUnusable(); // the mode stays in the session
+        return link.send(MySqlSchema.MODE)
+                .then(run(link, missing))
+                .onErrorComplete(e ->
+                        errors.isRejection(e) && MySqlSchema.required(existing).isEmpty());
     }
 
     Mono<Void> verifySchema() {

@@ -3,16 +3,19 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.mysql.internal.MySqlArguments;
 import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.mysql.internal.MySqlFence;
 import io.reactivelock.fencing.mysql.internal.MySqlTransaction;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.sql.internal.MySqlAddress;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.Turns;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /** The errors and the transactions of MySQL and MariaDB. A connection goes back with its own settings, or is closed. */
@@ -24,18 +27,21 @@ final class MySqlDialect implements Dialect {
     private static final List<String> PROBE =
             List.of("SAVEPOINT fencing_guard_probe", "RELEASE SAVEPOINT fencing_guard_probe");
 
+    private static final String OPEN = "CALL fencing_guard_open(?, ?, ?, ?, UNHEX(?), UNHEX(?), ?)";
+    private static final List<Object> NO_ID = List.of("", "");
+
     private final MySqlErrors errors;
-    private final List<String> begin;
+    private final FencingGuardOptions options;
+
+    /** The tools also serve an earlier schema, or a user without the right EXECUTE, with more statements. */
+    private volatile boolean hasProcedures = true;
 
     /** Each interrupt needs a connection, so they take turns. */
     private final Turns interrupts = new Turns();
 
     MySqlDialect(SqlPool<?> pool, FencingGuardOptions options) {
         this.errors = new MySqlErrors(pool::number);
-        this.begin = Stream.concat(
-                        MySqlTransaction.begin(options).stream(),
-                        Stream.of("SELECT CONCAT('1 ', " + MySqlAddress.SQL + ")"))
-                .toList();
+        this.options = options;
     }
 
     /** Reads the reply to a begin, and returns whether the work must run. */
@@ -147,19 +153,82 @@ final class MySqlDialect implements Dialect {
     }
 
     @Override
-    public Transaction.Form unfenced(String what) {
+    public Transaction.Form unfenced(String what, Isolation level) {
         return new Transaction.Form(
-                what, transaction -> open(transaction, what), transaction -> commit(transaction, what));
+                what,
+                transaction -> open(transaction, what, level, NO_ID, Duration.ZERO, Mono.just(true)),
+                transaction -> hasProcedures ? commit(transaction.link(), what) : commitInSteps(transaction, what));
     }
 
-    private Mono<Boolean> open(Transaction<?> transaction, String what) {
+    @Override
+    public Mono<Isolation> isolation(Link<?> link) {
+        return link.send("SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')")
+                .map(reply -> Isolation.parse(String.valueOf(reply.value(1))));
+    }
+
+    @Override
+    public boolean endsTransaction(String sql) {
+        return StatementKind.endsTransaction(sql, true);
+    }
+
+    /**
+     * Begins a transaction without a fence, and emits whether the operation is new.
+     *
+     * @param id the consumer and the id of an operation, in hexadecimal
+     * @param insert stores that id, if the procedure cannot
+     */
+    Mono<Boolean> open(
+            Transaction<?> transaction,
+            String what,
+            Isolation level,
+            List<Object> id,
+            Duration maxWait,
+            Mono<Boolean> insert) {
+        Mono<Boolean> inSteps =
+                Mono.defer(() -> openInSteps(transaction, what, level)).then(insert);
+        if (!hasProcedures) {
+            return inSteps;
+        }
+        List<Object> values = List.of(
+                transaction.wasLent() ? 1 : 0,
+                level.name(),
+                MySqlArguments.seconds(options.lockTimeout()),
+                MySqlArguments.seconds(options.idleInTransactionTimeout()),
+                id.get(0),
+                id.get(1),
+                MySqlArguments.seconds(maxWait));
+        return transaction
+                .link()
+                .row(new Sql(OPEN, values, false))
+                .doOnNext(reply -> transaction.hasLockTimeout("exact".equals(reply.value(1))))
+                .map(reply -> begun(transaction, reply))
+                .onErrorResume(errors::lacksProcedure, missing -> {
+                    hasProcedures = false;
+                    return inSteps;
+                });
+    }
+
+    private Mono<?> openInSteps(Transaction<?> transaction, String what, Isolation level) {
         Link<?> link = transaction.link();
+        List<String> begin = new ArrayList<>(MySqlTransaction.begin(options, level.clause()));
+        begin.add("SELECT CONCAT('1 ', " + MySqlAddress.SQL + ")");
         Mono<Boolean> open = link.sendAll(begin).map(reply -> begun(transaction, reply));
+        if (transaction.wasLent()) {
+            return rollBack(link).then(open);
+        }
         return link.session().state() == SqlSession.State.UNKNOWN ? unlessInTransaction(link, what, open) : open;
     }
 
+    /** Commits with the procedure. Only its own row confirms the commit. */
+    Mono<Reply> commit(Link<?> link, String what) {
+        return link.row(Sql.of(MySqlFence.COMMIT))
+                .filter(reply -> reply.text().equals(MySqlFence.COMMITTED))
+                .single()
+                .onErrorMap(e -> ofCommit(link, what, e));
+    }
+
     /** A failed reset does not undo the commit. */
-    private Mono<Reply> commit(Transaction<?> transaction, String what) {
+    private Mono<Reply> commitInSteps(Transaction<?> transaction, String what) {
         Link<?> link = transaction.link();
         return (transaction.wasLent() ? link.send(MySqlTransaction.STILL_OPEN) : Mono.empty())
                 .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
@@ -195,6 +264,6 @@ final class MySqlDialect implements Dialect {
 
     @Override
     public Operations operations(Transactions<?> transactions) {
-        return new MySqlOperationIds(transactions, errors);
+        return new MySqlOperationIds(transactions, this);
     }
 }

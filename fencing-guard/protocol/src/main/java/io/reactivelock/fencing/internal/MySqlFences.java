@@ -164,12 +164,7 @@ final class MySqlFences implements Fences {
                         .row(fence.begin(resource, token, operation, lease(transaction.context(), token)))
                         .onErrorMap(e -> errors.ofFence(what, resource, token, e))
                         .map(reply -> MySqlDialect.begun(transaction, reply)),
-                transaction -> transaction
-                        .link()
-                        .row(Sql.of(MySqlFence.COMMIT))
-                        .filter(reply -> reply.text().equals(MySqlFence.COMMITTED))
-                        .single()
-                        .onErrorMap(e -> dialect.ofCommit(transaction.link(), what, e)));
+                transaction -> dialect.commit(transaction.link(), what));
     }
 
     @Override

@@ -13,43 +13,77 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The operation ids in MySQL's {@code fencing_guard_operation}. */
-record MySqlOperationIds(Transactions<?> transactions, MySqlErrors errors) implements Operations {
+record MySqlOperationIds(Transactions<?> transactions, MySqlDialect dialect) implements Operations {
     @Override
     public Function<String, Operation> of(String consumer, Duration maxWait) {
-        return id -> {
-            FenceCall begin = MySqlOperations.begin(consumer, id);
-            return new Operation(
-                    begin.what(),
-                    link -> MySqlWaits.pipelined(link, maxWait, link.send(begin))
-                            .thenReturn(new Start(true, null))
-                            .onErrorResume(
-                                    errors::isDuplicateKey, e -> done(link, MySqlOperations.result(consumer, id)))
-                            .onErrorMap(e -> errors.own(begin.what(), Stage.OPEN, errors.ofOperation(begin.what(), e))),
-                    (link, result, maxResult) -> store(
-                            link,
-                            MySqlOperations.remember(consumer, id, result, maxResult),
-                            MySqlOperations.truncated(consumer, id, result)));
-        };
+        return id -> new Id(dialect, consumer, id, maxWait, MySqlOperations.begin(consumer, id));
     }
 
-    /** The failed insert has locked the row, so it is still there unless a trigger or another index rejected the id. */
-    private static Mono<Start> done(Link<?> link, FenceCall result) {
-        return link.send(result).map(reply -> {
-            if (reply.rows().isEmpty()) {
-                throw new FencingGuardException(
-                        Kind.PERMANENT, result.what() + ": rejected as a duplicate, but the id is not stored", null);
-            }
-            return new Start(false, MySqlOperations.parseResult((String) reply.value(0)));
-        });
-    }
+    private record Id(MySqlDialect dialect, String consumer, String id, Duration maxWait, FenceCall insert)
+            implements Operation {
+        @Override
+        public String what() {
+            return insert.what();
+        }
 
-    private Mono<?> store(Link<?> link, FenceCall call, Optional<FenceCall> truncated) {
-        return link.send(call)
-                .onErrorMap(e -> errors.ofResult(call.what(), e))
-                .then(truncated.map(link::send).orElseGet(Mono::empty))
-                .filter(found -> !found.rows().isEmpty())
-                .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(call.what(), null)))
-                .onErrorMap(e -> errors.own(call.what(), Stage.OPEN, e));
+        @Override
+        public Mono<Start> begin(Link<?> link) {
+            return started(link, insert(link));
+        }
+
+        @Override
+        public Mono<Start> open(Transaction<?> transaction, Isolation level) {
+            Link<?> link = transaction.link();
+            return started(link, dialect.open(transaction, what(), level, insert.parameters(), maxWait, insert(link)));
+        }
+
+        private Mono<Boolean> insert(Link<?> link) {
+            return MySqlWaits.pipelined(link, maxWait, link.send(insert))
+                    .thenReturn(true)
+                    .onErrorReturn(dialect.errors()::isDuplicateKey, false);
+        }
+
+        private Mono<Start> started(Link<?> link, Mono<Boolean> isFirst) {
+            MySqlErrors errors = dialect.errors();
+            return isFirst.flatMap(first -> first ? Mono.just(new Start(true, null)) : done(link))
+                    .onErrorMap(e -> errors.own(what(), Stage.OPEN, errors.ofOperation(what(), e)));
+        }
+
+        /** The failed insert has locked the row, so it is there unless a trigger or another index rejected the id. */
+        private Mono<Start> done(Link<?> link) {
+            return link.send(MySqlOperations.result(consumer, id)).map(reply -> {
+                if (reply.rows().isEmpty()) {
+                    throw new FencingGuardException(
+                            Kind.PERMANENT, what() + ": rejected as a duplicate, but the id is not stored", null);
+                }
+                return new Start(false, MySqlOperations.parseResult((String) reply.value(0)));
+            });
+        }
+
+        @Override
+        public Mono<?> store(Link<?> link, String result, int maxResult) {
+            FenceCall call = MySqlOperations.remember(consumer, id, result, maxResult);
+            Optional<FenceCall> truncated = MySqlOperations.truncated(consumer, id, result);
+            return link.send(call)
+                    .onErrorMap(e -> dialect.errors().ofResult(call.what(), e))
+                    .then(truncated.map(link::send).orElseGet(Mono::empty))
+                    .filter(found -> !found.rows().isEmpty())
+                    .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(call.what(), null)))
+                    .onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e));
+        }
+
+        /** A failed statement would not stop the commit, so the commit waits for the reply. */
+        @Override
+        public Mono<?> storeLast(Transaction<?> transaction, String result, int maxResult) {
+            return store(transaction.link(), result, maxResult);
+        }
+
+        @Override
+        public Mono<String> lookUp(Link<?> link) {
+            return link.send(MySqlOperations.lookUp(consumer, id))
+                    .filter(reply -> !reply.rows().isEmpty())
+                    .mapNotNull(reply -> MySqlOperations.parseResult((String) reply.value(0)));
+        }
     }
 
     @Override
@@ -57,9 +91,9 @@ record MySqlOperationIds(Transactions<?> transactions, MySqlErrors errors) imple
         FenceCall call =
                 consumer == null ? MySqlOperations.forget(age, most) : MySqlOperations.forget(consumer, age, most);
         return transactions.run(
-                transactions.dialect().unfenced(call.what()),
+                dialect.unfenced(call.what(), Isolation.READ_COMMITTED),
                 transaction -> MySqlUpdates.count(transaction.link(), Sql.of(call))
-                        .onErrorMap(e -> errors.own(call.what(), Stage.OPEN, e)));
+                        .onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e)));
     }
 
     /**
@@ -68,6 +102,6 @@ record MySqlOperationIds(Transactions<?> transactions, MySqlErrors errors) imple
      */
     @Override
     public boolean isOvertaken(Throwable error) {
-        return errors.isDeadlock(error);
+        return dialect.errors().isDeadlock(error);
     }
 }

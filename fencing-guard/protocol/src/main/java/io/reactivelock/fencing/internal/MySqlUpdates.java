@@ -82,7 +82,7 @@ final class MySqlUpdates {
 
     Mono<Void> advance(MySqlRowFence rows) {
         return transactions.run(
-                transactions.dialect().unfenced(rows.what()),
+                transactions.dialect().unfenced(rows.what(), Isolation.READ_COMMITTED),
                 transaction -> transaction
                         .link()
                         .send(rows.advance())

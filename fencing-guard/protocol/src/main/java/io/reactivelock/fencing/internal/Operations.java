@@ -13,21 +13,28 @@ interface Operations {
     /** Deletes up to {@code most} old ids of a consumer, or of all consumers for null, and emits their number. */
     Mono<Long> forget(@Nullable String consumer, Duration age, int most);
 
-    /** Tells whether {@link Operation#begin} failed only because another waiting attempt came first. */
+    /** Tells whether {@link Operation#open} failed only because another waiting attempt came first. */
     boolean isOvertaken(Throwable error);
 
-    /**
-     * The statements of one id, for the transaction of its work.
-     *
-     * @param what the description of the operation, for error messages
-     * @param begin stores the id unless it is stored, after a wait for a running attempt
-     */
-    record Operation(String what, Function<Link<?>, Mono<Start>> begin, Memory memory) {}
+    /** The statements of one id. */
+    interface Operation {
+        /** Describes the operation, for error messages. */
+        String what();
 
-    /** Stores the result of an operation, or fails. */
-    @FunctionalInterface
-    interface Memory {
+        /** Stores the id in a caller's transaction unless it is stored, after a wait for a running attempt. */
+        Mono<Start> begin(Link<?> link);
+
+        /** Begins a transaction without a fence, and does the job of {@link #begin} in the same round trip. */
+        Mono<Start> open(Transaction<?> transaction, Isolation level);
+
+        /** Stores the result, or fails. */
         Mono<?> store(Link<?> link, String result, int maxResult);
+
+        /** Stores the result of a transaction at any level, with its commit if that saves a round trip. */
+        Mono<?> storeLast(Transaction<?> transaction, String result, int maxResult);
+
+        /** Emits the committed result, if there is one. It waits for no attempt, and needs no transaction. */
+        Mono<String> lookUp(Link<?> link);
     }
 
     /**

@@ -135,7 +135,7 @@ record PostgresCommitCheck(
                 resource, claim.token().value(), claim.token().holder(), claim.holder() == null ? "" : " SKIP LOCKED");
     }
 
-    private static Sql asText(FenceCall call) {
+    static Sql asText(FenceCall call) {
         return Sql.of(PARAMETER
                 .matcher(call.sql())
                 .replaceAll(number ->

@@ -59,7 +59,7 @@ final class PostgresDialect implements Dialect {
         return new Transaction.Form(
                 what,
                 open,
-                transaction -> confirmed(what, transaction.link().send(commit))
+                transaction -> confirmed(what, transaction.sendCommit(commit))
                         .onErrorMap(e -> errors.ofUser(what, Stage.COMMIT, e)));
     }
 
@@ -126,8 +126,24 @@ final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Transaction.Form unfenced(String what) {
-        return form(what, transaction -> begin(transaction, begin), OwnTransaction.commit());
+    public Transaction.Form unfenced(String what, Isolation level) {
+        String sql = level == Isolation.READ_COMMITTED
+                ? begin
+                : begin.replace(Isolation.READ_COMMITTED.clause(), level.clause());
+        return form(
+                what,
+                transaction -> begin(transaction, transaction.wasLent() ? "ROLLBACK; " + sql : sql),
+                OwnTransaction.commit());
+    }
+
+    @Override
+    public Mono<Isolation> isolation(Link<?> link) {
+        return link.row(Sql.of("SHOW transaction_isolation")).map(reply -> Isolation.parse(reply.text()));
+    }
+
+    @Override
+    public boolean endsTransaction(String sql) {
+        return StatementKind.endsTransaction(sql, false);
     }
 
     @Override
@@ -162,6 +178,6 @@ final class PostgresDialect implements Dialect {
 
     @Override
     public Operations operations(Transactions<?> transactions) {
-        return new PostgresOperations(transactions, errors);
+        return new PostgresOperations(transactions, this);
     }
 }

@@ -4,31 +4,81 @@ import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.OperationCalls;
+import io.reactivelock.fencing.postgresql.OperationLimits;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The operation ids in PostgreSQL's {@code fencing_guard_operation}. */
-record PostgresOperations(Transactions<?> transactions, FenceErrors errors) implements Operations {
+record PostgresOperations(Transactions<?> transactions, PostgresDialect dialect) implements Operations {
+    /** Keeps a pipelined statement from committing by itself, if the transaction has not begun or has ended. */
+    private static final String IF_OPEN =
+            " WHERE pg_catalog.current_setting('fencing_guard.own', true) OPERATOR(pg_catalog.=) 'open'";
+
+    /** An UPDATE would read the table, so that unrelated operations would conflict at SERIALIZABLE. */
+    private static final String STORE = "INSERT INTO fencing_guard_operation (resource, operation, result)"
+            + " SELECT $1, fencing_guard_operation_name($2), $3" + IF_OPEN
+            + " ON CONFLICT (resource, operation) DO UPDATE SET result = EXCLUDED.result";
+
+    private static final String LOOK_UP = "SELECT result FROM fencing_guard_operation"
+            + " WHERE resource OPERATOR(pg_catalog.=) $1::pg_catalog.text"
+            + " AND operation OPERATOR(pg_catalog.=) fencing_guard_operation_name($2::pg_catalog.text)"
+            + " AND result IS NOT NULL";
+
     /** The first call of a JVM blocks while it reads the guard's SQL from the class path. */
     @Override
     public Function<String, Operation> of(String consumer, Duration maxWait) {
         PostgresFence fence = PostgresFence.create(transactions.options().lockTimeout(maxWait));
-        return id -> {
-            FenceCall begin = fence.once(consumer, id);
-            return new Operation(begin.what(), link -> begin(link, begin), (link, result, maxResult) -> {
-                FenceCall call = OperationCalls.remember(consumer, id, result, maxResult);
-                return link.send(call).onErrorMap(e -> errors.own(call.what(), Stage.OPEN, e));
-            });
-        };
+        return id -> new Id(dialect, consumer, id, fence.once(consumer, id));
     }
 
-    private Mono<Start> begin(Link<?> link, FenceCall call) {
-        return link.row(call)
-                .map(reply -> new Start(reply.isTrue(), (String) reply.value(1)))
-                .onErrorMap(e -> errors.own(call.what(), Stage.OPEN, errors.ofOperation(call.what(), e)));
+    private record Id(PostgresDialect dialect, String consumer, String id, FenceCall once) implements Operation {
+        @Override
+        public String what() {
+            return once.what();
+        }
+
+        @Override
+        public Mono<Start> begin(Link<?> link) {
+            return started(link.row(once));
+        }
+
+        @Override
+        public Mono<Start> open(Transaction<?> transaction, Isolation level) {
+            return started(Link.pipeline(
+                    dialect.unfenced(what(), level).open().apply(transaction),
+                    transaction.link().row(new Sql(once.sql() + IF_OPEN, once.parameters(), false))));
+        }
+
+        private Mono<Start> started(Mono<Reply> call) {
+            FenceErrors errors = dialect.errors();
+            return call.map(reply -> new Start(reply.isTrue(), (String) reply.value(1)))
+                    .onErrorMap(e -> errors.own(what(), Stage.OPEN, errors.ofOperation(what(), e)));
+        }
+
+        @Override
+        public Mono<?> store(Link<?> link, String result, int maxResult) {
+            FenceCall call = OperationCalls.remember(consumer, id, result, maxResult);
+            return link.send(call).onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e));
+        }
+
+        @Override
+        public Mono<?> storeLast(Transaction<?> transaction, String result, int maxResult) {
+            OperationLimits.requireResult(result, maxResult);
+            transaction.sendWithCommit(
+                    PostgresCommitCheck.asText(new FenceCall(what(), STORE, 0, List.of(consumer, id, result))));
+            return Mono.empty();
+        }
+
+        @Override
+        public Mono<String> lookUp(Link<?> link) {
+            return link.send(new Sql(LOOK_UP, List.of(consumer, id), false))
+                    .filter(reply -> !reply.rows().isEmpty())
+                    .map(Reply::text);
+        }
     }
 
     @Override
@@ -40,8 +90,10 @@ record PostgresOperations(Transactions<?> transactions, FenceErrors errors) impl
                 link -> PostgresDialect.confirmed(call.what(), link.row(call)).map(Reply::number));
     }
 
+    /** Above READ COMMITTED, the snapshot of a waiting attempt lacks the id that it has waited for. */
     @Override
     public boolean isOvertaken(Throwable error) {
-        return false;
+        Throwable cause = error.getCause();
+        return cause != null && "40001".equals(dialect.state(cause));
     }
 }

@@ -4,9 +4,10 @@ import io.reactivelock.fencing.postgresql.OperationLimits;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
@@ -21,6 +22,8 @@ public final class SqlOnce<C> {
 
     /** How often a waiting attempt starts again because another one came first. Each time, an attempt has failed. */
     private static final int OVERTAKEN = 100;
+
+    private static final String WITHOUT_ID = "work without an operation id";
 
     private final Transactions<C> transactions;
     private final Operations operations;
@@ -67,6 +70,7 @@ public final class SqlOnce<C> {
         Objects.requireNonNull(work, "work");
         return inOwn(
                 ids.apply(operation),
+                Isolation.READ_COMMITTED,
                 (transaction, start) -> start.isFirst() ? lend(transaction, work) : Mono.empty(),
                 OVERTAKEN);
     }
@@ -75,7 +79,7 @@ public final class SqlOnce<C> {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
         return transactions
-                .inCallers(callers, id.what(), id.begin())
+                .inCallers(callers, id.what(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst() ? Transaction.firstValue(callers, work) : Mono.empty());
     }
@@ -85,6 +89,7 @@ public final class SqlOnce<C> {
         Operations.Operation id = ids.apply(operation);
         return inOwn(
                 id,
+                Isolation.READ_COMMITTED,
                 (transaction, start) -> start.isFirst()
                         ? this.<String>lend(transaction, work).flatMap(result -> store(transaction.link(), id, result))
                         : Mono.justOrEmpty(start.result()),
@@ -95,7 +100,7 @@ public final class SqlOnce<C> {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
         return transactions
-                .inCallers(callers, id.what(), id.begin())
+                .inCallers(callers, id.what(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst()
                         ? Transaction.<C, String>firstValue(callers, work)
@@ -106,8 +111,48 @@ public final class SqlOnce<C> {
     /** Runs the work in the same kind of transaction, without an id. */
     public <T> Mono<T> runWithoutId(Function<? super C, ? extends Publisher<? extends T>> work) {
         return transactions.run(
-                transactions.dialect().unfenced("work without an operation id"),
+                transactions.dialect().unfenced(WITHOUT_ID, Isolation.READ_COMMITTED),
                 transaction -> lend(transaction, work));
+    }
+
+    /**
+     * Like {@link #remember}, for the handler of a request, which knows nothing of this transaction. It has the
+     * session's isolation level, and refuses a statement that would end it.
+     */
+    public Mono<String> serve(String operation, BiFunction<? super C, Restartable, Mono<String>> handler) {
+        Operations.Operation id = ids.apply(operation);
+        return inOwn(
+                id,
+                Isolation.SESSION,
+                (transaction, start) ->
+                        start.isFirst() ? serve(transaction, id, handler) : Mono.justOrEmpty(start.result()),
+                OVERTAKEN);
+    }
+
+    private Mono<String> serve(
+            Transaction<C> transaction,
+            Operations.Operation id,
+            BiFunction<? super C, Restartable, Mono<String>> handler) {
+        Restartable restartable = new Restartable(transaction, id, transactions.dialect());
+        transaction.refuseEndings();
+        return this.<String>lend(transaction, connection -> handler.apply(connection, restartable))
+                .single()
+                .delayUntil(result -> restartable.requireId())
+                .delayUntil(result -> id.storeLast(transaction, result, maxResult));
+    }
+
+    /** Runs a handler in the same kind of transaction as {@link #serve}, without an id. */
+    public <T> Mono<T> serveWithoutId(Function<? super C, ? extends Publisher<? extends T>> handler) {
+        return transactions.run(transactions.dialect().unfenced(WITHOUT_ID, Isolation.SESSION), transaction -> {
+            transaction.refuseEndings();
+            return lend(transaction, handler);
+        });
+    }
+
+    /** Emits the result of a done operation, without a wait for a running one. */
+    public Mono<String> lookUp(String operation) {
+        Operations.Operation id = ids.apply(operation);
+        return transactions.ask(id.what(), id::lookUp);
     }
 
     public Mono<Long> forget(Duration age) {
@@ -131,24 +176,27 @@ public final class SqlOnce<C> {
     }
 
     private Mono<String> store(Link<?> link, Operations.Operation id, String result) {
-        return id.memory().store(link, result, maxResult).thenReturn(result);
+        return id.store(link, result, maxResult).thenReturn(result);
     }
 
     /** Starts again only before the work, so that one subscription calls the work at most once. */
     private <T> Mono<T> inOwn(
-            Operations.Operation id, BiFunction<Transaction<C>, Operations.Start, Mono<T>> work, int repeats) {
+            Operations.Operation id,
+            Isolation level,
+            BiFunction<Transaction<C>, Operations.Start, Mono<T>> work,
+            int repeats) {
         return Mono.defer(() -> {
-            AtomicBoolean begun = new AtomicBoolean();
+            AtomicReference<Operations.@Nullable Start> start = new AtomicReference<>();
+            Transaction.Form form = new Transaction.Form(
+                    id.what(),
+                    transaction ->
+                            id.open(transaction, level).doOnNext(start::set).thenReturn(true),
+                    transactions.dialect().unfenced(id.what(), level).commit());
             return transactions
-                    .run(
-                            transactions.dialect().unfenced(id.what()),
-                            transaction -> id.begin().apply(transaction.link()).flatMap(start -> {
-                                begun.set(true);
-                                return work.apply(transaction, start);
-                            }))
+                    .run(form, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
                     .onErrorResume(
-                            e -> !begun.get() && repeats > 0 && operations.isOvertaken(e),
-                            e -> inOwn(id, work, repeats - 1));
+                            e -> start.get() == null && repeats > 0 && operations.isOvertaken(e),
+                            e -> inOwn(id, level, work, repeats - 1));
         });
     }
 }

@@ -42,6 +42,33 @@ public enum StatementKind {
                     + "|(?:create|drop|alter)\\b[^;]*?\\bconcurrently)\\b",
             FLAGS);
 
+    private static final Pattern LAST_COMMIT = Pattern.compile(";\\s*+commit[\\s;]*+$", FLAGS);
+    private static final Pattern TO_SAVEPOINT = Pattern.compile("\\s++(?:(?:work|transaction)\\s++)?to\\b", FLAGS);
+    private static final Pattern KEEPS_TRANSACTION =
+            Pattern.compile("\\s++(?:not\\s++atomic|prepare|(?:or\\s++replace\\s++)?temporary)\\b", FLAGS);
+
+    /** Tells whether a text plainly ends the open transaction. MySQL also commits before DDL and a new begin. */
+    static boolean endsTransaction(String sql, boolean isMySql) {
+        Matcher start = VERB.matcher(sql);
+        if (!start.lookingAt()) {
+            return false;
+        }
+        return switch (start.group(1).toLowerCase(Locale.ROOT)) {
+            case "commit", "end", "abort" -> true;
+            case "rollback" ->
+                !TO_SAVEPOINT.matcher(sql).region(start.end(), sql.length()).lookingAt();
+            default -> LAST_COMMIT.matcher(sql).find() || (isMySql && commitsImplicitly(sql, start));
+        };
+    }
+
+    private static boolean commitsImplicitly(String sql, Matcher verb) {
+        return switch (verb.group(1).toLowerCase(Locale.ROOT)) {
+            case "begin", "start", "create", "alter", "drop", "rename", "truncate", "lock" ->
+                !KEEPS_TRANSACTION.matcher(sql).region(verb.end(), sql.length()).lookingAt();
+            default -> false;
+        };
+    }
+
     public static StatementKind of(String sql, boolean isMySql) {
         if (SEVERAL.matcher(sql).find()) {
             return isMySql || COMMIT.matcher(sql).find() ? COMMITTING : WRITE;

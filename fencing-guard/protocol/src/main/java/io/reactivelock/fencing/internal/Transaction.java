@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -28,7 +29,10 @@ public final class Transaction<C> {
     private final Interrupts interrupts;
     private KeepAlive keepAlive = KeepAlive.NONE;
     private @Nullable FencingToken checked;
-    private boolean wasLent;
+    private volatile @Nullable Gate gate;
+    private boolean refusesEndings;
+    private boolean hasLockTimeout;
+    private @Nullable Sql last;
     private boolean hasFailedWork;
     private boolean explainsLoss;
 
@@ -91,7 +95,39 @@ public final class Transaction<C> {
 
     /** Tells whether a user's work has had the connection, and so could have ended the transaction. */
     boolean wasLent() {
-        return wasLent;
+        return gate != null;
+    }
+
+    /** Lets the work's statements fail before they are sent, if their text shows that they end the transaction. */
+    void refuseEndings() {
+        refusesEndings = true;
+    }
+
+    /** Notes whether each lock wait of this transaction lasts exactly the guard's lock timeout. */
+    void hasLockTimeout(boolean value) {
+        hasLockTimeout = value;
+    }
+
+    boolean hasLockTimeout() {
+        return hasLockTimeout;
+    }
+
+    /** Sets a statement that leaves in the round trip of the commit. Its failure must abort the transaction. */
+    void sendWithCommit(Sql statement) {
+        last = statement;
+    }
+
+    /** Sends a commit, behind the statement of {@link #sendWithCommit}. */
+    Mono<Reply> sendCommit(String commit) {
+        return last == null ? link.send(commit) : Link.pipeline(link.send(last), link.send(commit));
+    }
+
+    /** Runs the guard's own statements for the work. The transaction ends after them, so they ignore a cancel. */
+    <T> Mono<T> duringWork(Mono<T> statements) {
+        return Mono.defer(() -> {
+            Gate.Request request = Objects.requireNonNull(gate).admit(null);
+            return statements.doOnTerminate(request::end).cache();
+        });
     }
 
     <T> Mono<T> run(Function<Transaction<C>, Mono<T>> body) {
@@ -107,8 +143,11 @@ public final class Transaction<C> {
 
     /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
     <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
-        wasLent = true;
         Gate gate = new Gate(form.what(), link.session(), true);
+        this.gate = gate;
+        if (refusesEndings) {
+            gate.refuseTexts(dialect::endsTransaction);
+        }
         if (checked != null) {
             fenced.hold(checked, gate);
         }
@@ -155,7 +194,7 @@ public final class Transaction<C> {
             }
             String resource = checked == null ? null : checked.lock();
             Mono<?> commit = form.commit().apply(this).doFirst(link::committing);
-            return wasLent && fenced.isUsed()
+            return wasLent() && fenced.isUsed()
                     ? fenced.checkBeforeCommit(link.session().connection(), context, resource)
                             .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))
                             .then(commit)

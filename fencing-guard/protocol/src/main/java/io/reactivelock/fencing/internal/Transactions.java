@@ -112,7 +112,15 @@ public final class Transactions<C> {
 
     /** Runs a user's work in a transaction without a fence, at READ COMMITTED. Needs no schema. */
     public <T> Mono<T> around(String what, Function<? super C, ? extends Publisher<? extends T>> work) {
-        return run(dialect.unfenced(what), transaction -> transaction.lend(work));
+        return aroundLocks(what, hasLockTimeout -> work);
+    }
+
+    /** Like {@link #around}. The work learns whether the transaction limits each lock wait to the lock timeout. */
+    public <T> Mono<T> aroundLocks(
+            String what, Function<Boolean, Function<? super C, ? extends Publisher<? extends T>>> work) {
+        return run(
+                dialect.unfenced(what, Isolation.READ_COMMITTED),
+                transaction -> transaction.lend(work.apply(transaction.hasLockTimeout())));
     }
 
     /** Begins a transaction, runs the body unless the form skips it, and commits. A cancel stops only lent work. */

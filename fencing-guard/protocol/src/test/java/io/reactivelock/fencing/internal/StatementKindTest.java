@@ -36,4 +36,23 @@ class StatementKindTest {
         assertThat(StatementKind.of(padding + "SELECT " + "a".repeat(1_000_000), false))
                 .isEqualTo(StatementKind.READ);
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            COMMIT                                   | true  | true
+            /* done */ commit and chain              | true  | true
+            ROLLBACK                                 | true  | true
+            UPDATE a SET b = 1; COMMIT;              | true  | true
+            BEGIN                                    | false | true
+            CREATE TABLE a (b int)                   | false | true
+            TRUNCATE a                               | false | true
+            ROLLBACK WORK TO SAVEPOINT a             | false | false
+            CREATE TEMPORARY TABLE a (b int)         | false | false
+            BEGIN NOT ATOMIC DO 1; END               | false | false
+            INSERT INTO a VALUES ('first; commit')   | false | false
+            """)
+    void recognisesTheEndOfATransaction(String sql, boolean onPostgres, boolean onMySql) {
+        assertThat(StatementKind.endsTransaction(sql, false)).isEqualTo(onPostgres);
+        assertThat(StatementKind.endsTransaction(sql, true)).isEqualTo(onMySql);
+    }
 }

@@ -218,6 +218,8 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
     void rejectsBadArgumentsAtCallTime() {
         assertRejected(() -> guard.once(""), "must");
         assertRejected(() -> once.run("", this::work), "operation");
+        assertRejected(() -> once.run("id\ud83d", this::work), "unpaired surrogate");
+        assertRejected(() -> guard.once("\ude00"), "unpaired surrogate");
         assertRejected(() -> once.forget(Duration.ZERO), "at least 1 second");
         assertRejected(() -> once.forgetOwn(Duration.ofMillis(999)), "at least 1 second");
         assertRejected(() -> once.maxWait(Duration.ZERO), "max wait must be at least 1 ms");

@@ -49,6 +49,9 @@ public final class ClientHandle extends Handle {
         if (takesCallback(method)) {
             return callWithFuture(method, arguments);
         }
+        if (target instanceof SqlClient && arguments != null && arguments[0] instanceof String sql) {
+            gate.inspect(sql);
+        }
         if (method.getReturnType() != Future.class) {
             return lent(method.invoke(target, arguments));
         }

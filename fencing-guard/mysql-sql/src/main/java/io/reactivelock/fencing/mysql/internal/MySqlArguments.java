@@ -29,6 +29,10 @@ public final class MySqlArguments {
             throw new IllegalArgumentException(
                     what + " must have 1 to " + MAX_LENGTH + " characters, but had " + name.length());
         }
+        if (name.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+            // the drivers would send a question mark, so two names would be one
+            throw new IllegalArgumentException(what + " must be valid Unicode, but had an unpaired surrogate");
+        }
     }
 
     /** Returns a text as a parameter for {@code UNHEX(?)}. */

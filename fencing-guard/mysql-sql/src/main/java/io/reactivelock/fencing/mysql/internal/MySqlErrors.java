@@ -155,6 +155,11 @@ public final class MySqlErrors {
         return numbers.applyAsInt(error) == 1305;
     }
 
+    /** Tells whether a procedure does not exist, or the user may not call it, or the session has no database. */
+    public boolean lacksProcedure(Throwable error) {
+        return Set.of(1046, 1305, 1370).contains(numbers.applyAsInt(error));
+    }
+
     /** Tells whether an insert met an existing row. The transaction stays open. */
     public boolean isDuplicateKey(Throwable error) {
         return numbers.applyAsInt(error) == 1062;

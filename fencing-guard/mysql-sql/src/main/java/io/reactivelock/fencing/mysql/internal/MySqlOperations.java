@@ -25,6 +25,10 @@ public final class MySqlOperations {
     private static final String RESULT =
             "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " LOCK IN SHARE MODE";
 
+    /** A locking read, because a plain one can show an uncommitted result. */
+    private static final String LOOK_UP =
+            "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " FOR UPDATE SKIP LOCKED";
+
     private static final String REMEMBER =
             "UPDATE fencing_guard_operation SET result = CONVERT(COALESCE(UNHEX(?), X'') USING utf8mb4)" + OF_ID;
 
@@ -53,6 +57,11 @@ public final class MySqlOperations {
     /** Returns the call that reads the result of a done operation, as one row for {@link #parseResult}. */
     public static FenceCall result(String consumer, String id) {
         return call(RESULT, consumer, id);
+    }
+
+    /** Returns the call of {@link #result} for auto-commit. It has no row for a new or running operation. */
+    public static FenceCall lookUp(String consumer, String id) {
+        return call(LOOK_UP, consumer, id);
     }
 
     public static @Nullable String parseResult(@Nullable String reply) {

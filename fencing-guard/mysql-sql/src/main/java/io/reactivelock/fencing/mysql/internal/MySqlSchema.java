@@ -52,7 +52,7 @@ public final class MySqlSchema {
 
     /** Throws a permanent exception if an object is missing from the reply of {@link #EXISTING}. */
     public void verify(String what, Collection<String> existing) {
-        List<String> missing = missing(existing);
+        List<String> missing = required(existing);
         if (!missing.isEmpty()) {
             throw new FencingGuardException(
                     Kind.PERMANENT,
@@ -60,6 +60,13 @@ public final class MySqlSchema {
                             + " is missing, is not granted to this user, or does not use InnoDB",
                     null);
         }
+    }
+
+    /** Returns the missing objects without the one that only saves round trips. */
+    public static List<String> required(Collection<String> existing) {
+        return missing(existing).stream()
+                .filter(name -> !name.equals("fencing_guard_open"))
+                .toList();
     }
 
     private static List<String> missing(Collection<String> existing) {

@@ -47,12 +47,14 @@ public final class MySqlTransaction {
     }
 
     /**
-     * Returns the statements that begin a transaction at READ COMMITTED, with the lock timeout and the idle timeout of
-     * the options, unless the session has shorter ones. The first statement fails inside a foreign transaction.
+     * Returns the statements that begin a transaction, with the lock timeout and the idle timeout of the options, unless
+     * the session has shorter ones. The first statement fails inside a foreign transaction.
+     *
+     * @param level the clause of the isolation level with a leading space, or nothing for the session's default
      */
-    public static List<String> begin(FencingGuardOptions options) {
+    public static List<String> begin(FencingGuardOptions options, String level) {
         return List.of(
-                "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
+                "SET TRANSACTION" + (level.isEmpty() ? " READ WRITE" : level),
                 "SET @fencing_guard_idle = @@session.wait_timeout,"
                         + " @fencing_guard_wait = @@session.innodb_lock_wait_timeout, @@session.autocommit = 0, "
                         + atMost("wait_timeout", MySqlArguments.seconds(options.idleInTransactionTimeout())) + ", "

@@ -54,6 +54,11 @@ final class R2dbcHandle extends Handle {
     protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
         String name = method.getName();
         Object receiver = target;
+        if ((name.equals("createStatement") || name.equals("add"))
+                && arguments != null
+                && arguments[0] instanceof String sql) {
+            gate.inspect(sql);
+        }
         if (target instanceof Connection lent) {
             if (name.equals("close")) {
                 return Mono.empty(); // the guard closes the connection after the transaction

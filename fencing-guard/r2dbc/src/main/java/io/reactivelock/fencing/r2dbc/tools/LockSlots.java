@@ -108,7 +108,7 @@ final class LockSlots implements Tools.Names {
     private Mono<Boolean> await(Link<?> link, Mode mode) {
         Duration lockTimeout = transactions.options().lockTimeout();
         if (mode.isOwn()) {
-            return MySqlWaits.pipelined(link, lockTimeout, turn(link));
+            return mode == Mode.WAIT_IN_LIMITED ? turn(link) : MySqlWaits.pipelined(link, lockTimeout, turn(link));
         }
         return MySqlWaits.pipelined(link, lockTimeout, read(link, " FOR UPDATE"))
                 .flatMap(turns -> requireCurrent(link, turns).then(turn(link)));

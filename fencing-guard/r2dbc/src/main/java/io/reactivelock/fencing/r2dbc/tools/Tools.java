@@ -48,16 +48,18 @@ interface Tools {
     /** Whether a lock waits, and who began its transaction. */
     enum Mode {
         WAIT_IN_OWN,
+        /** An own transaction that has the lock timeout already. */
+        WAIT_IN_LIMITED,
         TRY_IN_OWN,
         WAIT_IN_CALLERS,
         TRY_IN_CALLERS;
 
         boolean waits() {
-            return this == WAIT_IN_OWN || this == WAIT_IN_CALLERS;
+            return this != TRY_IN_OWN && this != TRY_IN_CALLERS;
         }
 
         boolean isOwn() {
-            return this == WAIT_IN_OWN || this == TRY_IN_OWN;
+            return this != WAIT_IN_CALLERS && this != TRY_IN_CALLERS;
         }
     }
 }

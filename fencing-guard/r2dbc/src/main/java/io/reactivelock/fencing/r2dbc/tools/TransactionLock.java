@@ -182,11 +182,11 @@ public final class TransactionLock {
             marked = mark.mark(marked);
         }
         Function<Connection, Publisher<T>> whenLocked = marked;
-        Function<Connection, Mono<Boolean>> locking = locks.locking(mode);
         Mono<T> call = tools.transactions()
-                .around(
+                .aroundLocks(
                         locks.what(),
-                        connection -> locking.apply(connection)
+                        isLimited -> connection -> locks.locking(isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
+                                .apply(connection)
                                 .filter(all -> all)
                                 .flatMapMany(all -> whenLocked.apply(connection)));
         for (NestedWriteCheck mark : marks) {

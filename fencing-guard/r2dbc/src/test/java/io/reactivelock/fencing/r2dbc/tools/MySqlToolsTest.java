@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.io.File;
@@ -50,6 +51,24 @@ class MySqlToolsTest extends MySqlToolsContract {
 
             assertThat(result).isEqualTo(List.of(1L, 2L, 0L, 4L));
         }
+    }
+
+    @Test
+    @DisplayName("T1, T6: the tools work on the schema of an earlier release, which lacks their procedure")
+    void needsNoNewProcedure() {
+        MySqlDatabase earlier =
+                MySqlToolDatabase.prepared(MYSQL.server().newDatabase(), MySqlDatabase::r2dbcMariadbUrl);
+        earlier.execute("DROP PROCEDURE fencing_guard_open");
+        ConnectionFactory factory = ConnectionFactories.get(earlier.r2dbcMariadbUrl());
+        Once once = Once.create(factory, "earlier");
+
+        assertThat(EveryTool.run(earlier.r2dbcMariadbUrl())).containsExactly(1L, 2L, 0L, 4L);
+        assertThat(R2dbcFencingGuard.create(factory)
+                        .verifySchema()
+                        .then(once.remember("id", it -> Mono.just("first")))
+                        .then(once.remember("id", it -> Mono.just("second")))
+                        .block(Duration.ofMinutes(2)))
+                .isEqualTo("first");
     }
 
     /** A user's program, for a class loader of its own. */

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The lock of names on MySQL: the shared cases, and those of its table and its snapshots. */
@@ -124,6 +125,49 @@ abstract class MySqlTransactionLockContract extends TransactionLockContract {
                 .verify(PATIENCE);
         assertThat(inPool.block(PATIENCE)).isEqualTo(1_077_888);
         one.close().block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("A lock and an operation each need at most four queries, with one of the work")
+    void needsFourQueries() {
+        insertAccount();
+        ConnectionPool one = Database.pool(database.factory(), 1);
+        Once once = Once.create(one, name);
+        Mono<Long> queries = Mono.usingWhen(
+                one.create(),
+                it -> Flux.from(it.createStatement("SHOW SESSION STATUS LIKE 'Questions'")
+                                .execute())
+                        .concatMap(result -> result.map(row -> Long.parseLong("" + row.get(1, String.class))))
+                        .single(),
+                Connection::close);
+        once.run("meets the session", it -> Mono.empty()).block(PATIENCE);
+
+        for (Mono<?> call : List.of(
+                TransactionLock.create(one).withLock(name, it -> set(it, 1)),
+                once.run("plain", it -> set(it, 2)),
+                once.remember("with a result", it -> set(it, 3).thenReturn("done")))) {
+            long before = queries.block(PATIENCE);
+            call.block(PATIENCE);
+            assertThat(queries.block(PATIENCE) - before - 1).isBetween(3L, 4L);
+        }
+        one.close().block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("T3: the lock timeout overrides a shorter one of the session, which the work keeps")
+    void overridesAShorterTimeout() {
+        Connection holder = begin();
+        locks.lock(holder, name).block(PATIENCE);
+        CompletableFuture<Long> ofWork = TransactionLock.create(
+                        mysql.starting("SET innodb_lock_wait_timeout = 1"), PATIENT)
+                .withLock(name, it -> Database.query(it, "SELECT CAST(@@innodb_lock_wait_timeout AS SIGNED)"))
+                .toFuture();
+        awaitWaiting(1);
+        Database.run(holder, "DO SLEEP(2.2)").block(PATIENCE);
+
+        commit(holder);
+
+        assertThat(ofWork.join()).isOne();
     }
 
     @ParameterizedTest

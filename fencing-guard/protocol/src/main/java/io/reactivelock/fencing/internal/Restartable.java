@@ -1,0 +1,42 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.fencing.FencingGuardException;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The transaction of an operation, for work that learns its isolation level only after its start. */
+public final class Restartable {
+    private final Transaction<?> transaction;
+    private final Operations.Operation id;
+    private final Dialect dialect;
+    private volatile @Nullable Throwable failure;
+
+    Restartable(Transaction<?> transaction, Operations.Operation id, Dialect dialect) {
+        this.transaction = transaction;
+        this.id = id;
+        this.dialect = dialect;
+    }
+
+    /**
+     * Rolls back, and stores the id again in a new transaction. Another attempt can take the id in between. After any
+     * error, nothing commits. The work must send no write until the end, which a cancel does not hasten.
+     */
+    public Mono<Void> restart(Isolation level) {
+        return transaction.duringWork(Mono.defer(() -> id.open(transaction, level))
+                .filter(start -> !start.isFirst())
+                .flatMap(done -> Mono.<Void>error(FencingGuardException.stillRunning(
+                        id.what(), new IllegalStateException("another attempt has taken the id"))))
+                .doOnError(e -> failure = e));
+    }
+
+    /** Asks the server for the level that {@link Isolation#SESSION} stands for. */
+    public Mono<Isolation> levelOfSession() {
+        return transaction.duringWork(dialect.isolation(transaction.link()));
+    }
+
+    /** Fails if a restart has failed. */
+    Mono<Void> requireId() {
+        Throwable error = failure;
+        return error == null ? Mono.empty() : Mono.error(error);
+    }
+}
