@@ -246,7 +246,7 @@
     <dependency>
       <groupId>io.r2dbc</groupId>
       <artifactId>r2dbc-pool</artifactId>
-      <scope>test</scope>
+      <optional>true</optional>
     </dependency>
     <!-- for applications that use Jedis instead of Lettuce; javac 25 reads the annotated fields of Spring's factory -->
     <dependency>

@@ -19,6 +19,24 @@ public interface FencingGuardObserver {
     /** An observer that ignores all events. */
     FencingGuardObserver NONE = new FencingGuardObserver() {};
 
+    /** The end of an HTTP request with an {@code Idempotency-Key}. */
+    enum RequestOutcome {
+        /** The handler has responded or failed. */
+        FIRST_RUN,
+        /** The client gets the stored response. */
+        REPLAY,
+        /** A request with this key is still running. */
+        CONFLICT,
+        /** The key belongs to another request. */
+        MISMATCH,
+        /** The key or the body breaks a rule. */
+        INVALID,
+        /** The request has found no place, or no memory for its body. */
+        OVERLOAD,
+        /** The database, a limit or a mistake of the application has failed the request. */
+        FAILURE
+    }
+
     /**
      * Called after a token became the highest of its resource, or already was the highest.
      *
@@ -52,6 +70,15 @@ public interface FencingGuardObserver {
      * @param failure the error of the call
      */
     default void failed(FencingGuardException failure) {}
+
+    /**
+     * Called once for each HTTP request that has or needs an {@code Idempotency-Key}, unless its client leaves before
+     * the request has its turn.
+     *
+     * @param consumer the scope of the keys
+     * @param outcome the end of the request
+     */
+    default void requestEnded(String consumer, RequestOutcome outcome) {}
 
     /**
      * Combines observers. Each event reaches all of them in the given order, even if one throws. The combination throws
@@ -89,6 +116,11 @@ public interface FencingGuardObserver {
             @Override
             public void failed(FencingGuardException failure) {
                 callEach(observers, observer -> observer.failed(failure));
+            }
+
+            @Override
+            public void requestEnded(String consumer, RequestOutcome outcome) {
+                callEach(observers, observer -> observer.requestEnded(consumer, outcome));
             }
         };
     }

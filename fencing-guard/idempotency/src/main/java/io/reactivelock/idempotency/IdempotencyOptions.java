@@ -3,6 +3,7 @@ package io.reactivelock.idempotency;
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.CheckReturnValue;
+import io.reactivelock.fencing.FencingGuardObserver;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -146,7 +147,8 @@ public final class IdempotencyOptions {
 
     /**
      * Sets the time in which a handler must complete its response. The default is 30 s. After that time, the work rolls
-     * back and the client gets status 503. A client that disconnects does not end the work earlier.
+     * back and the client gets status 503. A client that disconnects does not end the work earlier. The request's body
+     * has the same time to arrive, or gets status 408.
      *
      * @param value from 1 ms to 1 hour
      * @return a changed copy
@@ -165,6 +167,65 @@ public final class IdempotencyOptions {
      */
     public IdempotencyOptions storeServerErrors(boolean value) {
         return with(copy -> copy.storeServerErrors = value);
+    }
+
+    /**
+     * Sets how many requests with a key run at once. Each holds a connection, so leave some for replays, health checks
+     * and the handlers' own transactions. The default, 0, stands for four fifths of the pool, or for 8 if the pool hides
+     * its size.
+     *
+     * @param value from 0 to 100,000
+     * @return a changed copy
+     */
+    public IdempotencyOptions maxRunning(int value) {
+        int checked = require("max running", value, 0, 100_000);
+        return with(copy -> copy.maxRunning = checked);
+    }
+
+    /**
+     * Sets how long a request waits for its turn under {@link #maxRunning(int)}, before it gets status 503. The default
+     * is 5 s.
+     *
+     * @param value from 1 ms to 1 hour
+     * @return a changed copy
+     */
+    public IdempotencyOptions maxQueueTime(Duration value) {
+        Duration checked = require("max queue time", value, MIN, Duration.ofHours(1));
+        return with(copy -> copy.maxQueueTime = checked);
+    }
+
+    /**
+     * Sets the memory for all requests with a key. Each counts its body and 16 KiB. A request that does not fit gets
+     * status 503 at once. The default is 32 MiB, and twice {@link #maxRequestBody(int)} is always allowed.
+     *
+     * @param value from 1 MiB to 1 GiB
+     * @return a changed copy
+     */
+    public IdempotencyOptions maxMemory(int value) {
+        int checked = require("max memory", value, MIB, 1024 * MIB);
+        return with(copy -> copy.maxMemory = checked);
+    }
+
+    /**
+     * Sets which different bodies mean the same request. The default is {@link CanonicalBody#json()}.
+     *
+     * @param value the canonical form of a body
+     * @return a changed copy
+     */
+    public IdempotencyOptions canonicalBody(CanonicalBody value) {
+        Objects.requireNonNull(value, "canonical body");
+        return with(copy -> copy.canonicalBody = value);
+    }
+
+    /**
+     * Sets the listener for {@link FencingGuardObserver#requestEnded}, such as {@code FencingGuardMetrics}.
+     *
+     * @param value the observer
+     * @return a changed copy
+     */
+    public IdempotencyOptions observer(FencingGuardObserver value) {
+        Objects.requireNonNull(value, "observer");
+        return with(copy -> copy.observer = value);
     }
 
     /** {@return the scope of the keys in the database} */
@@ -222,6 +283,31 @@ public final class IdempotencyOptions {
         return values.storeServerErrors;
     }
 
+    /** {@return the most requests that run at once, or 0 for a share of the pool} */
+    public int maxRunning() {
+        return values.maxRunning;
+    }
+
+    /** {@return the longest wait for a turn} */
+    public Duration maxQueueTime() {
+        return values.maxQueueTime;
+    }
+
+    /** {@return the most bytes of all requests} */
+    public int maxMemory() {
+        return values.maxMemory;
+    }
+
+    /** {@return the canonical form of a body} */
+    public CanonicalBody canonicalBody() {
+        return values.canonicalBody;
+    }
+
+    /** {@return the listener for the ends of requests} */
+    public FencingGuardObserver observer() {
+        return values.observer;
+    }
+
     private IdempotencyOptions with(Consumer<Values> change) {
         Values copy = values.copy();
         change.accept(copy);
@@ -229,8 +315,12 @@ public final class IdempotencyOptions {
     }
 
     private static int require(String what, int value, int max) {
-        if (value < 1 || value > max) {
-            throw new IllegalArgumentException(what + " must be from 1 to " + max + ", but was " + value);
+        return require(what, value, 1, max);
+    }
+
+    private static int require(String what, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(what + " must be from " + min + " to " + max + ", but was " + value);
         }
         return value;
     }
@@ -255,6 +345,11 @@ public final class IdempotencyOptions {
         Duration maxWait = Duration.ofMillis(100);
         Duration timeLimit = Duration.ofSeconds(30);
         boolean storeServerErrors = false;
+        int maxRunning = 0;
+        Duration maxQueueTime = Duration.ofSeconds(5);
+        int maxMemory = 32 * MIB;
+        CanonicalBody canonicalBody = CanonicalBody.json();
+        FencingGuardObserver observer = FencingGuardObserver.NONE;
 
         Values copy() {
             Values copy = new Values();
@@ -269,6 +364,11 @@ public final class IdempotencyOptions {
             copy.maxWait = maxWait;
             copy.timeLimit = timeLimit;
             copy.storeServerErrors = storeServerErrors;
+            copy.maxRunning = maxRunning;
+            copy.maxQueueTime = maxQueueTime;
+            copy.maxMemory = maxMemory;
+            copy.canonicalBody = canonicalBody;
+            copy.observer = observer;
             return copy;
         }
     }

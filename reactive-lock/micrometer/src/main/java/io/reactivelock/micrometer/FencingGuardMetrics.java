@@ -26,6 +26,7 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
     private final UnaryOperator<String> tagValue;
     private final Map<String, ResourceMeters> byTag = new ConcurrentHashMap<>();
     private final Map<FencingGuardException.Kind, Counter> failures;
+    private final Map<String, Map<RequestOutcome, Counter>> requests = new ConcurrentHashMap<>();
 
     private record ResourceMeters(Counter stale, Timer advance, Counter retries) {
         static ResourceMeters of(Meters meters, String resource) {
@@ -88,5 +89,15 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
     @Override
     public void failed(FencingGuardException failure) {
         Objects.requireNonNull(failures.get(failure.kind())).increment();
+    }
+
+    @Override
+    public void requestEnded(String consumer, RequestOutcome outcome) {
+        Map<RequestOutcome, Counter> counters = requests.computeIfAbsent(
+                consumer,
+                unseen -> Meters.each(
+                        RequestOutcome.class,
+                        each -> meters.counter(LockMeterDocumentation.GUARD_REQUESTS, unseen, each)));
+        Objects.requireNonNull(counters.get(outcome)).increment();
     }
 }

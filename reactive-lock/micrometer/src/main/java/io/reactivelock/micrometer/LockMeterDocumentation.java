@@ -43,7 +43,14 @@ public enum LockMeterDocumentation implements MeterDocumentation {
     GUARD_RETRIES(
             "fencing.guard.retries", Meter.Type.COUNTER, "Locks reacquired for a higher token", MeterTag.RESOURCE),
     /** Failed guard calls, by kind of failure. */
-    GUARD_FAILURES("fencing.guard.failures", Meter.Type.COUNTER, "Failed guard calls", MeterTag.KIND);
+    GUARD_FAILURES("fencing.guard.failures", Meter.Type.COUNTER, "Failed guard calls", MeterTag.KIND),
+    /** HTTP requests with an {@code Idempotency-Key}, by outcome. */
+    GUARD_REQUESTS(
+            "fencing.guard.requests",
+            Meter.Type.COUNTER,
+            "Requests with an Idempotency-Key",
+            MeterTag.CONSUMER,
+            MeterTag.OUTCOME);
 
     private final String name;
     private final Meter.Type type;
@@ -87,7 +94,8 @@ public enum LockMeterDocumentation implements MeterDocumentation {
         /**
          * The outcome. For an acquire: {@code acquired}, {@code timeout}, {@code busy}, {@code error} or
          * {@code cancelled}. For a hold: {@code released}, {@code lost} or {@code dropped}. For a renewal:
-         * {@code renewed}, {@code lost} or {@code failed}.
+         * {@code renewed}, {@code lost} or {@code failed}. For a request:
+         * {@code FencingGuardObserver.RequestOutcome} in lower case.
          */
         OUTCOME("outcome"),
         /** The reason of a loss, in lower case: {@code LeaseLoss.Reason}. */
@@ -96,7 +104,9 @@ public enum LockMeterDocumentation implements MeterDocumentation {
          * The kind of hand-off: {@code local} within the client, or {@code backend} through the backend's notification.
          * For a guard failure: {@code FencingGuardException.Kind} in lower case.
          */
-        KIND("kind");
+        KIND("kind"),
+        /** The scope of the keys of idempotent requests. */
+        CONSUMER("consumer");
 
         private final String key;
 

@@ -7,6 +7,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
@@ -30,5 +31,6 @@ final class EveryEvent {
         guard.refused(new StaleTokenException("order:1", 6, 7, null));
         guard.retried(new StaleTokenException("order:1", 6, 7, null));
         guard.failed(new FencingGuardException(FencingGuardException.Kind.UNKNOWN, "no reply", null));
+        guard.requestEnded("payments", FencingGuardObserver.RequestOutcome.REPLAY);
     }
 }

@@ -56,4 +56,13 @@ class FencingGuardMetricsTest {
 
         assertThat(count("fencing.guard.stale", "resource", "order:2")).isOne();
     }
+
+    @Test
+    void countsRequestsByOutcome() {
+        FencingGuardObserver.all(FencingGuardObserver.NONE, FencingGuardMetrics.create(registry))
+                .requestEnded("payments", FencingGuardObserver.RequestOutcome.REPLAY);
+
+        assertThat(count("fencing.guard.requests", "outcome", "replay")).isOne();
+        assertThat(count("fencing.guard.requests", "outcome", "first_run")).isZero();
+    }
 }

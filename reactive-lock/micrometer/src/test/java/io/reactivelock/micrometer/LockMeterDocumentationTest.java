@@ -45,7 +45,7 @@ class LockMeterDocumentationTest {
         for (Meter meter : registry.getMeters()) {
             for (Tag tag : meter.getId().getTags()) {
                 // of these there is one for each group, and one group was used
-                if (!Set.of("lock", "resource").contains(tag.getKey())) {
+                if (!Set.of("lock", "resource", "consumer").contains(tag.getKey())) {
                     values.computeIfAbsent(meter.getId().getName() + " " + tag.getKey(), unseen -> new TreeSet<>())
                             .add(tag.getValue());
                 }

@@ -1,20 +1,25 @@
 package io.reactivelock.idempotency.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardObserver.RequestOutcome;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
  * The decisions for one request with a key. An adapter records {@link #operation()} in a transaction. If the operation
- * is new, the adapter calls {@link #begin}, runs the handler, and stores the text of {@link #answer}. After the
- * transaction, it sends the response of {@link #committed} or {@link #failed}. The calls may come from any thread.
+ * is new, the adapter calls {@link #begin}, runs the handler, and stores the text of {@link #answer}. {@link Intake}
+ * runs that transaction and emits the response. The calls may come from any thread.
  */
 public final class Attempt {
     private static final Logger LOG = Loggers.getLogger(Attempt.class);
@@ -24,7 +29,10 @@ public final class Attempt {
 
     private final IdempotencyOptions options;
     private final String operation;
-    private final String fingerprint;
+    private final Request request;
+
+    /** Null until it is needed, so that a refused request costs no hash of its body. */
+    private volatile @Nullable Fingerprint fingerprint;
 
     /** Null until the handler starts. */
     private volatile @Nullable List<Map.Entry<String, String>> earlierHeaders;
@@ -32,34 +40,57 @@ public final class Attempt {
     /** Null until the handler has answered. */
     private volatile @Nullable Response answer;
 
+    /** Null unless the answer has a status and a size that are stored. */
+    private volatile @Nullable String result;
+
+    private volatile boolean hasCommitted;
+
+    /**
+     * The parts of a request that its retry must repeat.
+     *
+     * @param target the path and the query, as the client sent them
+     * @param contentType the header's value, or an empty text
+     */
+    public record Request(String method, String target, String contentType, Supplier<byte[]> body) {}
+
     /**
      * @param caller the owner of the key, or null for the scope that all anonymous callers share
-     * @param target the path and the query, as the client sent them
      * @throws Problem if the caller is blank, because all such callers would get each other's responses
      */
-    public Attempt(
-            IdempotencyOptions options,
-            @Nullable String caller,
-            String key,
-            String method,
-            String target,
-            byte[] body) {
+    public Attempt(IdempotencyOptions options, @Nullable String caller, String key, Request request) {
         if (caller != null && caller.isBlank()) {
-            throw Problem.internal("The caller of a request with an Idempotency-Key must have a name.");
+            throw Problem.misuse("The caller of a request with an Idempotency-Key must have a name.");
         }
         this.options = options;
         this.operation = Digests.operation(caller, key);
-        this.fingerprint = Digests.fingerprint(method, target, body);
+        this.request = request;
     }
 
-    /** Tells whether a response with this status commits its work. */
-    public static boolean commits(IdempotencyOptions options, int status) {
-        return status >= 200 && !TEMPORARY.contains(status) && (status < 500 || options.storeServerErrors());
+    /** Tells whether a response commits its work. An error that asks for a retry does not, but 202 may ask for polls. */
+    public static boolean commits(IdempotencyOptions options, Response response) {
+        int status = response.status();
+        if (status < 400) {
+            return status >= 200;
+        }
+        return !TEMPORARY.contains(status)
+                && !Headers.has(response.headers(), "Retry-After")
+                && (status < 500 || options.storeServerErrors());
+    }
+
+    /** Returns a handler's response in the form that follows a rollback: without its cookies. (R6) */
+    public static Response afterRollback(List<Map.Entry<String, String>> earlier, Response response) {
+        return response.withHeaders(
+                Headers.withoutCookies(earlier, response.headers()), Headers.removed(earlier, response.headers()));
     }
 
     /** Returns the operation id of the caller's key. */
     public String operation() {
         return operation;
+    }
+
+    /** Tells whether the work of this request has committed. */
+    public boolean hasCommitted() {
+        return hasCommitted;
     }
 
     /**
@@ -72,96 +103,135 @@ public final class Attempt {
     }
 
     /**
-     * Returns the result to store, or throws if the transaction must roll back. Pass that error to {@link #failed}.
+     * Returns the result to store, or throws if the transaction must roll back.
      *
-     * @param response the handler's response, with or without the earlier headers
+     * @param response the handler's response, with the earlier headers that it keeps
+     * @param followsException whether it is the response to an exception, which undoes the work
      */
-    public String answer(Response response) {
-        List<Map.Entry<String, String>> earlier = earlierHeaders;
-        if (earlier == null) {
-            throw new IllegalStateException("begin() must precede answer()");
-        }
-        answer = response;
+    public String answer(Response response, boolean followsException) {
+        List<Map.Entry<String, String>> earlier = Objects.requireNonNull(earlierHeaders, "begin() must come first");
+        Set<String> removed = Headers.removed(earlier, response.headers());
+        answer = response.withHeaders(response.headers(), removed);
         if (response.body().length > options.maxResponseBody()) {
             throw Problem.responseTooLarge(options);
         }
-        int status = response.status();
-        if (!commits(options, status)) {
-            throw new NotStored();
+        if (!commits(options, response)) {
+            throw new Undone();
         }
-        Response stored = new Response(status, Headers.toStore(earlier, response.headers()), response.body());
-        return new StoredResponse(fingerprint, stored).encode();
+        Response stored = response.withHeaders(Headers.toStore(earlier, response.headers()), removed);
+        String text = new StoredResponse(fingerprint(), stored).encode();
+        result = text;
+        if (followsException) {
+            throw new Undone();
+        }
+        return text;
+    }
+
+    /** Runs the transaction, and emits the response. An error belongs to the framework's error handling. */
+    Mono<Response> run(Mono<String> transaction, Intake.Store store) {
+        return Mono.fromRunnable(this::fingerprint) // before a handler can change the body
+                .then(transaction
+                        .singleOptional()
+                        .map(stored -> committed(stored.orElse(null)))
+                        .onErrorResume(error -> isToStoreAlone(error)
+                                ? storeAlone(store)
+                                : failed(error).map(Mono::just).orElseGet(() -> Mono.error(error))));
+    }
+
+    /** A rejection also counts if its work could not commit, as after a failed statement on PostgreSQL. */
+    private boolean isToStoreAlone(Throwable error) {
+        Response own = answer;
+        if (own == null || result == null) {
+            return false;
+        }
+        boolean isOfWork = error instanceof Problem problem
+                ? problem.isRolledBack()
+                : !(error instanceof FencingGuardException failure && failure.isTransient());
+        return error instanceof Undone || (own.status() >= 400 && isOfWork);
+    }
+
+    /**
+     * Stores a response after the rollback of its work. If a retry has taken the key in between, its response counts. A
+     * savepoint would keep the key, but PostgreSQL's guard rejects a check inside one.
+     */
+    private Mono<Response> storeAlone(Intake.Store store) {
+        AtomicBoolean isFirst = new AtomicBoolean();
+        return store.remember()
+                .apply(operation, Mono.justOrEmpty(result).doOnNext(text -> isFirst.set(true)))
+                .singleOptional()
+                .map(stored -> isFirst.get() ? undone() : replay(stored.orElse(null)))
+                .onErrorResume(error -> Mono.just(logged(Problem.ofDatabase(error))));
     }
 
     /**
      * Returns the response after a commit: the handler's own, a replay or a problem.
      *
-     * @param result the stored result, or null if the operation has none
+     * @param stored the stored result, or null if the operation has none
      */
-    public Response committed(@Nullable String result) {
+    Response committed(@Nullable String stored) {
         Response own = answer;
-        if (own != null) {
-            return own;
-        }
-        if (result == null) {
+        hasCommitted = own != null;
+        return own == null ? replay(stored) : own;
+    }
+
+    Response replay(@Nullable String text) {
+        if (text == null) {
             // the sweep can delete an expired key between the conflict with it and the read of its result
-            return logged(Problem.unavailable("The response for this Idempotency-Key is missing."), null);
+            return logged(
+                    new Problem(Problem.Type.RESPONSE_MISSING, "The response for this Idempotency-Key is missing."));
         }
         StoredResponse stored;
         try {
-            stored = StoredResponse.decode(result);
+            stored = StoredResponse.decode(text);
         } catch (IllegalArgumentException e) {
-            return logged(
-                    Problem.internal("The request was processed earlier, but this server cannot read its response."),
-                    e);
+            String detail = "The request was processed earlier, but this server cannot read its response.";
+            return logged(new Problem(Problem.Type.RESPONSE_UNREADABLE, detail, e));
         }
-        if (!stored.fingerprint().equals(fingerprint)) {
-            return Problem.otherRequest().response();
+        if (!stored.fingerprint().matches(fingerprint())) {
+            String detail = "This Idempotency-Key belongs to a request with another method, path, query or body.";
+            return new Problem(Problem.Type.KEY_REUSED, detail).response();
         }
-        List<Map.Entry<String, String>> headers =
-                new ArrayList<>(stored.response().headers());
+        Response response = stored.response();
+        List<Map.Entry<String, String>> headers = new ArrayList<>(response.headers());
         headers.add(Map.entry(Headers.REPLAYED, "true"));
-        return new Response(
-                stored.response().status(), headers, stored.response().body());
+        return response.withHeaders(headers, response.removed());
     }
 
-    /**
-     * Returns the response after a failed transaction, and logs a failure of the server. Returns empty for an error of
-     * the handler, which belongs to the framework's error handling.
-     */
-    public Optional<Response> failed(Throwable error) {
-        Response own = answer;
+    /** Returns the response after a failed transaction, or empty for an error of the handler or of its SQL. */
+    Optional<Response> failed(Throwable error) {
         if (error instanceof Problem problem) {
-            return Optional.of(logged(problem, null));
+            return Optional.of(logged(problem));
         }
-        if (earlierHeaders != null && own == null) {
-            return Optional.empty();
+        if (error instanceof Undone) {
+            return Optional.of(undone());
         }
-        if (own != null && error instanceof NotStored) {
-            return Optional.of(own);
-        }
-        if (error instanceof FencingGuardException failure) {
-            if (failure.isStillRunning()) {
-                return Optional.of(Problem.stillRunning().response());
-            }
-            if (failure.isTransient()) {
-                String event = failure.isOutcomeUnknown()
-                        ? "The database did not confirm the commit, so the request may have taken effect."
-                        : "The database is not available.";
-                return Optional.of(logged(Problem.unavailable(event), error));
-            }
-            if (own != null && own.status() >= 400) {
-                // PostgreSQL stores nothing after a failed statement, which the handler has turned into this response
-                LOG.info("response {} to {} was not stored: {}", own.status(), this, error.getMessage());
-                return Optional.of(own);
-            }
-        }
-        return Optional.of(logged(Problem.internal("The Idempotency-Key could not be stored."), error));
+        boolean isOfGuard = earlierHeaders == null || (answer != null && error instanceof FencingGuardException);
+        return isOfGuard ? Optional.of(logged(Problem.ofDatabase(error))) : Optional.empty();
     }
 
-    private Response logged(Problem problem, @Nullable Throwable cause) {
+    private Response undone() {
+        return afterRollback(Objects.requireNonNull(earlierHeaders), Objects.requireNonNull(answer));
+    }
+
+    private Fingerprint fingerprint() {
+        Fingerprint known = fingerprint;
+        if (known == null) {
+            known = Fingerprint.of(request, options.canonicalBody());
+            fingerprint = known;
+        }
+        return known;
+    }
+
+    private Response logged(Problem problem) {
+        return logged(this.toString(), problem);
+    }
+
+    /** Returns the response of a problem, and logs a failure of the server. */
+    static Response logged(String request, Problem problem) {
         Response response = problem.response();
-        LOG.warn(this + " failed with status " + response.status(), cause == null ? problem : cause);
+        if (response.outcome() == RequestOutcome.FAILURE) {
+            LOG.warn(request + " failed with status " + response.status(), problem);
+        }
         return response;
     }
 
@@ -171,11 +241,11 @@ public final class Attempt {
     }
 
     /** Rolls back the work of a response that the client still gets. */
-    private static final class NotStored extends RuntimeException {
+    private static final class Undone extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        NotStored() {
-            super("the response is not stored", null, false, false);
+        Undone() {
+            super("the work does not commit", null, false, false);
         }
     }
 }

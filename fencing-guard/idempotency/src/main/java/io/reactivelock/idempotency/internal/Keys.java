@@ -3,10 +3,15 @@ package io.reactivelock.idempotency.internal;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** The syntax of the header: a string of RFC 8941, as the draft demands, or the bare text that most clients send. */
 public final class Keys {
     public static final String HEADER = "Idempotency-Key";
+
+    /** The parameters of an item, which the draft does not define. Each value is a string, bytes, or one word. */
+    private static final Pattern PARAMETERS = Pattern.compile("(?:; *+[a-z*][a-z0-9_.*-]*+"
+            + "(?:=(?:\"(?:[ !#-\\[\\]-~]|\\\\[\"\\\\])*+\"|:[\\w+/=]*+:|[\\w!#$%&'*+.^`|~:/?@-]++))?+)*+");
 
     private Keys() {}
 
@@ -19,18 +24,22 @@ public final class Keys {
     public static Optional<String> parse(IdempotencyOptions options, List<String> values) {
         if (values.isEmpty()) {
             if (options.required()) {
-                throw Problem.badKey("This request needs an Idempotency-Key header.");
+                throw new Problem(Problem.Type.KEY_MISSING, "This request needs an Idempotency-Key header.");
             }
             return Optional.empty();
         }
         if (values.size() > 1) {
-            throw Problem.badKey("A request must have one Idempotency-Key header, but had " + values.size() + ".");
+            throw new Problem(
+                    Problem.Type.KEY_INVALID,
+                    "A request must have one Idempotency-Key header, but had " + values.size() + ".");
         }
         String value = values.get(0).trim();
         String key = value.startsWith("\"") ? unquoted(value) : bare(value);
         if (key.isEmpty() || key.length() > options.maxKeyLength()) {
-            throw Problem.badKey("The Idempotency-Key must have 1 to " + options.maxKeyLength()
-                    + " characters, but had " + key.length() + ".");
+            throw new Problem(
+                    Problem.Type.KEY_INVALID,
+                    "The Idempotency-Key must have 1 to " + options.maxKeyLength() + " characters, but had "
+                            + key.length() + ".");
         }
         return Optional.of(key);
     }
@@ -54,7 +63,8 @@ public final class Keys {
                 isEscaped = false;
             } else if (c == '\\') {
                 isEscaped = true;
-            } else if (c == '"' && i == value.length() - 1) {
+            } else if (c == '"'
+                    && PARAMETERS.matcher(value).region(i + 1, value.length()).matches()) {
                 return key.toString();
             } else {
                 break;
@@ -68,7 +78,9 @@ public final class Keys {
     }
 
     private static Problem malformed() {
-        return Problem.badKey("The Idempotency-Key must be printable ASCII: one quoted string, or a text without"
-                + " spaces, commas, quotes and backslashes.");
+        return new Problem(
+                Problem.Type.KEY_INVALID,
+                "The Idempotency-Key must be printable ASCII: one quoted string, or a text without"
+                        + " spaces, commas, quotes and backslashes.");
     }
 }

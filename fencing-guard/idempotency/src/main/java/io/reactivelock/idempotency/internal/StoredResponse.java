@@ -1,5 +1,6 @@
 package io.reactivelock.idempotency.internal;
 
+import io.reactivelock.fencing.FencingGuardObserver.RequestOutcome;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -9,21 +10,26 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The result of an operation: a response, and the fingerprint of its request.
  *
  * <p>Format 1 is ASCII: {@code http1 <fingerprint> <status> <headers> <length of the body> <body>}. Headers and body
- * are Base64. The headers are names and values in turn, each in the form of {@link DataOutputStream#writeUTF}.
+ * are Base64. The headers are names and values in turn, each in the form of {@link DataOutputStream#writeUTF}. Two
+ * names carry the canonical fingerprint and the removed headers. An earlier release replays them like any header.
  */
-record StoredResponse(String fingerprint, Response response) {
+record StoredResponse(Fingerprint fingerprint, Response response) {
     /** The most bytes of the headers, with 4 bytes for the lengths of each. */
     static final int MAX_HEADERS = 8 * 1024;
 
     private static final String FORMAT = "http1";
+    private static final String CANONICAL = "Idempotent-Canonical";
+    private static final String REMOVED = "Idempotent-Removed";
 
-    /** Covers the format, the fingerprint, two numbers, the spaces and the padding of Base64. */
-    private static final int FRAME = 100;
+    /** Covers the format, the fingerprints, two numbers, the spaces and the padding of Base64. */
+    private static final int FRAME = 220;
 
     /** Returns the most characters of a result. */
     static int maxLength(int maxBody) {
@@ -33,8 +39,8 @@ record StoredResponse(String fingerprint, Response response) {
     /** @throws Problem if the headers are too large */
     String encode() {
         Base64.Encoder base64 = Base64.getEncoder();
-        return FORMAT + " " + fingerprint + " " + response.status() + " " + base64.encodeToString(headerBytes()) + " "
-                + response.body().length + " " + base64.encodeToString(response.body());
+        return FORMAT + " " + fingerprint.exact() + " " + response.status() + " " + base64.encodeToString(headerBytes())
+                + " " + response.body().length + " " + base64.encodeToString(response.body());
     }
 
     private byte[] headerBytes() {
@@ -44,18 +50,28 @@ record StoredResponse(String fingerprint, Response response) {
                 out.writeUTF(header.getKey());
                 out.writeUTF(header.getValue());
             }
+            for (String name : response.removed()) {
+                out.writeUTF(REMOVED);
+                out.writeUTF(name);
+            }
+            if (bytes.size() > MAX_HEADERS) {
+                throw headersTooLarge();
+            }
+            if (!fingerprint.canonical().equals(fingerprint.exact())) {
+                out.writeUTF(CANONICAL);
+                out.writeUTF(fingerprint.canonical());
+            }
         } catch (IOException textAbove64KiB) {
-            throw headersTooLarge();
-        }
-        if (bytes.size() > MAX_HEADERS) {
             throw headersTooLarge();
         }
         return bytes.toByteArray();
     }
 
     private static Problem headersTooLarge() {
-        return Problem.internal("The headers of a response to a request with an Idempotency-Key must have at most "
-                + MAX_HEADERS + " bytes. The request was rolled back.");
+        return new Problem(
+                Problem.Type.RESPONSE_TOO_LARGE,
+                "The headers of a response to a request with an Idempotency-Key must have at most " + MAX_HEADERS
+                        + " bytes. The request was rolled back.");
     }
 
     /** @throws IllegalArgumentException if the text is damaged or has another format */
@@ -66,12 +82,23 @@ record StoredResponse(String fingerprint, Response response) {
         }
         int status = Integer.parseInt(fields[2]);
         byte[] body = Base64.getDecoder().decode(fields[5]);
-        if (status < 200 || body.length != Integer.parseInt(fields[4])) {
+        if (status < 200 || status > 999 || body.length != Integer.parseInt(fields[4])) {
             throw new IllegalArgumentException(
                     "the result is damaged: status " + status + ", " + body.length + " of " + fields[4] + " bytes");
         }
+        List<Map.Entry<String, String>> headers = new ArrayList<>();
+        Set<String> removed = new TreeSet<>();
+        String canonical = fields[1];
+        for (Map.Entry<String, String> header : headers(Base64.getDecoder().decode(fields[3]))) {
+            switch (header.getKey()) {
+                case CANONICAL -> canonical = header.getValue();
+                case REMOVED -> removed.add(header.getValue());
+                default -> headers.add(header);
+            }
+        }
         return new StoredResponse(
-                fields[1], new Response(status, headers(Base64.getDecoder().decode(fields[3])), body));
+                new Fingerprint(fields[1], canonical),
+                new Response(status, headers, removed, body, RequestOutcome.REPLAY));
     }
 
     private static List<Map.Entry<String, String>> headers(byte[] bytes) {

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.idempotency.CanonicalBody;
 import io.reactivelock.idempotency.IdempotencyOptions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -15,8 +17,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Mono;
 
 class AttemptTest {
     private static final IdempotencyOptions OPTIONS = IdempotencyOptions.defaults();
@@ -38,8 +42,8 @@ class AttemptTest {
         assertThat(first.operation()).isEqualTo("6f25e1847994d47fb04b3afc3c61e18906b8872dd5f0815ca99817dc1169c682");
         assertThat(operation(null, "key"))
                 .isEqualTo("c4d1a442d5e932d6defa4260d99334e601d77287ffe31b0a41ebcfd145f35eee");
-        assertThat(first.answer(CREATED)).isEqualTo(STORED);
-        assertThat(first.committed(STORED)).isSameAs(CREATED);
+        assertThat(first.answer(CREATED, false)).isEqualTo(STORED);
+        assertThat(first.committed(STORED)).usingRecursiveComparison().isEqualTo(CREATED);
         Response replay = retry.committed(STORED);
         assertThat(replay.status()).isEqualTo(201);
         assertThat(replay.headers()).containsExactly(entry("Location", "/orders/7"), REPLAYED);
@@ -58,7 +62,7 @@ class AttemptTest {
                 List.of(entry("A", "\u00e4 \0\ud83d"), entry("B", ""), entry("a", "2"));
         first.begin(List.of());
 
-        Response replay = retry.committed(first.answer(new Response(200, headers, body)));
+        Response replay = retry.committed(first.answer(new Response(200, headers, body), false));
 
         assertThat(replay.body()).isEqualTo(body);
         assertThat(replay.headers()).hasSize(4).containsSequence(headers);
@@ -94,7 +98,7 @@ class AttemptTest {
                 "POST /orders?a=1 Order",
                 "POST /orders?a=1o rder")) {
             List<String> parts = List.of(request.split(" "));
-            Attempt other = new Attempt(OPTIONS, "ada", "key", parts.get(0), parts.get(1), bytes(parts.get(2)));
+            Attempt other = new Attempt(OPTIONS, "ada", "key", request(parts.get(0), parts.get(1), parts.get(2)));
 
             assertThat(other.operation()).isEqualTo(first.operation());
             assertProblem(other.committed(STORED), 422, "another method, path, query or body");
@@ -107,7 +111,7 @@ class AttemptTest {
     void rollsBack(int status) {
         Response response = empty(status);
 
-        assertThat(rolledBack(first, response)).isSameAs(response);
+        assertThat(rolledBack(first, response)).usingRecursiveComparison().isEqualTo(response);
     }
 
     @ParameterizedTest
@@ -116,7 +120,7 @@ class AttemptTest {
     void stores(int status) {
         first.begin(List.of());
 
-        assertThat(retry.committed(first.answer(empty(status))).status()).isEqualTo(status);
+        assertThat(retry.committed(first.answer(empty(status), false)).status()).isEqualTo(status);
     }
 
     @Test
@@ -126,7 +130,7 @@ class AttemptTest {
         Attempt storing = attempt(options);
         storing.begin(List.of());
 
-        assertThat(retry.committed(storing.answer(empty(502))).headers()).containsExactly(REPLAYED);
+        assertThat(retry.committed(storing.answer(empty(502), false)).headers()).containsExactly(REPLAYED);
         assertThat(rolledBack(attempt(options), empty(429)).status()).isEqualTo(429);
     }
 
@@ -147,7 +151,7 @@ class AttemptTest {
                 entry("X-Hop", "1"),
                 entry("Idempotent-Replayed", "false"));
 
-        String result = first.answer(new Response(200, headers, new byte[0]));
+        String result = first.answer(new Response(200, headers, new byte[0]), false);
 
         assertThat(first.committed(result).headers()).isEqualTo(headers);
         assertThat(retry.committed(result).headers())
@@ -217,7 +221,7 @@ class AttemptTest {
     @DisplayName("R3: a success without a confirmed commit never reaches the client")
     void hidesAnUncommittedSuccess() {
         first.begin(List.of());
-        first.answer(CREATED);
+        first.answer(CREATED, false);
 
         assertProblem(first.failed(failure(Kind.UNKNOWN)).orElseThrow(), 503, "may have taken effect");
         assertProblem(first.failed(failure(Kind.TRANSIENT)).orElseThrow(), 503, "not available");
@@ -225,14 +229,62 @@ class AttemptTest {
     }
 
     @Test
-    @DisplayName("R5: an error response reaches the client if its transaction is aborted, but not if it may be stored")
-    void sendsAnErrorOfAnAbortedTransaction() {
-        Response conflict = empty(400);
+    @DisplayName("R5: an error response is stored alone if its transaction is aborted, but not if it may be stored")
+    void storesAnErrorOfAnAbortedTransaction() {
+        List<String> stored = new ArrayList<>();
+        Intake.Store store = new Intake.Store(id -> Mono.empty(), (id, result) -> result.doOnNext(stored::add));
         first.begin(List.of());
-        first.answer(conflict);
+        String result = first.answer(empty(400), false);
 
-        assertThat(first.failed(failure(Kind.PERMANENT))).containsSame(conflict);
-        assertProblem(first.failed(failure(Kind.UNKNOWN)).orElseThrow(), 503, "may have taken effect");
+        assertThat(first.run(Mono.error(failure(Kind.PERMANENT)), store).block().status())
+                .isEqualTo(400);
+        assertProblem(first.run(Mono.error(failure(Kind.UNKNOWN)), store).block(), 503, "may have taken effect");
+        assertThat(stored).containsExactly(result);
+    }
+
+    @ParameterizedTest
+    @DisplayName("R5: an error that asks for a retry is not stored, but an accepted request may ask for a poll")
+    @ValueSource(ints = {202, 303, 409, 503})
+    void storesNoRequestForARetry(int status) {
+        Response response = new Response(status, List.of(entry("retry-after", "1")), new byte[0]);
+
+        assertThat(Attempt.commits(OPTIONS.storeServerErrors(true), response)).isEqualTo(status < 400);
+    }
+
+    @ParameterizedTest
+    @DisplayName("R4: equal JSON is one request, unless the canonical form decides otherwise")
+    @CsvSource(delimiter = '|', textBlock = """
+            { "b" : [1, {"d":null, "c":"\\u00e4\\/"}], "a":true }  | 201
+            {"a":true,"b":[{"c":"\u00e4/","d":null},1]}            | 422
+            {"a":true,"b":[1.0,{"c":"\u00e4/","d":null}]}          | 422
+            {"a":true,"b":[1,{"c":"\u00e4/ ","d":null}]}           | 422
+            {"a":true,"b":[1,{"c":"\u00e4/","d":null}]} 1          | 422
+            """)
+    void comparesJson(String body, int status) {
+        String json = "{\"a\":true,\"b\":[1,{\"c\":\"\u00e4/\",\"d\":null}]}";
+        Attempt original = new Attempt(OPTIONS, "ada", "key", request("POST", "/", json));
+        original.begin(List.of());
+        String result = original.answer(CREATED, false);
+        Attempt.Request again = request("POST", "/", body);
+
+        assertThat(new Attempt(OPTIONS, "ada", "key", again).replay(result).status())
+                .isEqualTo(status);
+        assertThat(new Attempt(OPTIONS.canonicalBody(CanonicalBody.exact()), "ada", "key", again)
+                        .replay(result)
+                        .status())
+                .isEqualTo(422);
+    }
+
+    @Test
+    @DisplayName("R2: the fingerprint of JSON is that of its bytes, as earlier releases store and compare it")
+    void keepsTheFingerprintOfJson() {
+        String json = "{\"b\": 1, \"a\": 2}";
+        String released = Digests.fingerprint("POST", "/", bytes(json));
+        Attempt attempt = new Attempt(OPTIONS, "ada", "key", request("POST", "/", json));
+
+        assertThat(attempt.replay("http1 " + released + " 201  0 ").status()).isEqualTo(201);
+        attempt.begin(List.of());
+        assertThat(attempt.answer(CREATED, false)).startsWith("http1 " + released + " 201 ");
     }
 
     @Test
@@ -245,10 +297,11 @@ class AttemptTest {
     private static void assertProblem(Response response, int status, String detail) {
         assertThat(response.status()).isEqualTo(status);
         assertThat(response.headers()).contains(entry("Content-Type", "application/problem+json"));
+        assertThat(response.headers()).anyMatch(header -> header.getValue().contains("rel=\"describedby\""));
         assertThat(response.headers().contains(entry("Retry-After", "1"))).isEqualTo(status == 409 || status == 503);
         assertThat(response.body())
                 .asString(UTF_8)
-                .matches("\\{\"type\":\"about:blank\",\"title\":\"[\\w ]+\",\"status\":" + status
+                .matches("\\{\"type\":\"urn:reactive-lock:[a-z-]+\",\"title\":\"[\\w ]+\",\"status\":" + status
                         + ",\"detail\":\"[\\w ,.-]+\"}")
                 .contains(detail)
                 .doesNotContain("secret");
@@ -256,17 +309,21 @@ class AttemptTest {
 
     private static Response rolledBack(Attempt attempt, Response response) {
         attempt.begin(List.of());
-        Throwable rollback = catchThrowable(() -> attempt.answer(response));
+        Throwable rollback = catchThrowable(() -> attempt.answer(response, false));
         assertThat(rollback).isNotNull();
         return attempt.failed(rollback).orElseThrow();
     }
 
     private static Attempt attempt(IdempotencyOptions options) {
-        return new Attempt(options, "ada", "key", "POST", "/orders?a=1", bytes("order"));
+        return new Attempt(options, "ada", "key", request("POST", "/orders?a=1", "order"));
     }
 
     private static String operation(@Nullable String caller, String key) {
-        return new Attempt(OPTIONS, caller, key, "POST", "/", new byte[0]).operation();
+        return new Attempt(OPTIONS, caller, key, request("POST", "/", "")).operation();
+    }
+
+    static Attempt.Request request(String method, String target, String body) {
+        return new Attempt.Request(method, target, "application/json", () -> bytes(body));
     }
 
     private static FencingGuardException failure(Kind kind) {

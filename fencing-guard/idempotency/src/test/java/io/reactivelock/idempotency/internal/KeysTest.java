@@ -21,6 +21,14 @@ class KeysTest {
         assertThat(Keys.parse(OPTIONS, List.of("\"a, \\\"b\\\\\""))).contains("a, \"b\\");
     }
 
+    @Test
+    @DisplayName("R4: the parameters of a quoted key are ignored")
+    void ignoresParameters() {
+        assertThat(Keys.parse(OPTIONS, List.of("\"a\";v=1; b;c=\"; \\\"\";d=:YQ==:;e=?0")))
+                .contains("a");
+        assertThat(Keys.parse(OPTIONS, List.of("a;v=1"))).contains("a;v=1");
+    }
+
     @ParameterizedTest
     @DisplayName("R4: a malformed key gets 400")
     @ValueSource(
@@ -32,6 +40,9 @@ class KeysTest {
                 "\"a\\\"",
                 "\"a\\b\"",
                 "\"a\", \"a\"",
+                "\"a\";",
+                "\"a\";v=",
+                "\"a\";v=1, \"b\"",
                 "a,a",
                 "a b",
                 "a\\b",

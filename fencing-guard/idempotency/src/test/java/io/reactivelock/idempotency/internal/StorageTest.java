@@ -28,11 +28,12 @@ class StorageTest {
     @ValueSource(ints = {1, 2, 3, 32 * 1024, 4 * 1024 * 1024})
     void theLargestResponseFits(int size) {
         IdempotencyOptions options = OPTIONS.maxResponseBody(size);
-        Attempt attempt = new Attempt(options, null, "key", "POST", "/", new byte[0]);
+        Attempt attempt = new Attempt(options, null, "key", AttemptTest.request("POST", "/", " {}"));
         attempt.begin(List.of());
 
-        String result = attempt.answer(new Response(
-                200, List.of(Map.entry("A", "b".repeat(StoredResponse.MAX_HEADERS - 5))), new byte[size]));
+        String result = attempt.answer(
+                new Response(200, List.of(Map.entry("A", "b".repeat(StoredResponse.MAX_HEADERS - 5))), new byte[size]),
+                false);
 
         assertThat(result.length()).isLessThanOrEqualTo(Storage.maxResult(options));
     }

@@ -39,7 +39,7 @@ interface Dialect {
     /** Returns the form of a transaction without a fence. After the start of the work, its begin rolls back first. */
     Transaction.Form unfenced(String what, Isolation level);
 
-    /** Asks for the session's default level, inside a transaction that has this level. */
+    /** Asks for the session's default level. */
     Mono<Isolation> isolation(Link<?> link);
 
     /** Tells whether a user's text plainly ends the open transaction. */

@@ -138,7 +138,7 @@ final class PostgresDialect implements Dialect {
 
     @Override
     public Mono<Isolation> isolation(Link<?> link) {
-        return link.row(Sql.of("SHOW transaction_isolation")).map(reply -> Isolation.parse(reply.text()));
+        return link.row(Sql.of("SHOW default_transaction_isolation")).map(reply -> Isolation.parse(reply.text()));
     }
 
     @Override

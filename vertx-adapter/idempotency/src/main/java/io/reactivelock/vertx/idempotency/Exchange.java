@@ -1,15 +1,18 @@
 package io.reactivelock.vertx.idempotency;
 
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.SqlOnce;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import io.reactivelock.idempotency.internal.Attempt;
+import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Problem;
 import io.reactivelock.idempotency.internal.Response;
-import io.reactivelock.pgguard.VertxOnce;
+import io.reactivelock.pgguard.internal.Futures;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.Cookie;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.ext.web.RoutingContext;
@@ -17,15 +20,21 @@ import io.vertx.ext.web.handler.HttpException;
 import io.vertx.sqlclient.SqlConnection;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** One request, from its transaction to its response. All steps run on the request's context. */
 final class Exchange {
     private static final Logger LOG = System.getLogger(Exchange.class.getName());
+    private static final Duration LOOK_FOR_CLIENT = Duration.ofMillis(250);
 
     private final RoutingContext context;
     private final HttpServerResponse response;
@@ -36,7 +45,11 @@ final class Exchange {
     /** The work's own result, which arrives on the request's context from any thread. */
     private final Promise<IdempotentResponse> outcome;
 
+    private volatile boolean hasTurn;
     private volatile boolean transactionEnded;
+
+    /** Null until the work starts. */
+    private volatile @Nullable List<Cookie> earlierCookies;
 
     Exchange(RoutingContext context, IdempotencyOptions options, IdempotentWork work) {
         this.context = context;
@@ -68,36 +81,48 @@ final class Exchange {
         }
     }
 
-    void runOnce(VertxOnce once, Attempt attempt) {
-        once.remember(
-                        attempt.operation(),
-                        transaction -> work(transaction).map(answer -> {
-                            // begun only now, so that the attempt also explains a connection that the work has lost
-                            attempt.begin(List.of());
-                            return attempt.answer(answer);
-                        }))
-                .map(result -> attempt.committed(result.orElse(null)))
-                .recover(error -> error == outcome.future().cause()
-                        ? Future.failedFuture(error)
-                        : Future.succeededFuture(
-                                attempt.failed(error instanceof Late ? Problem.timeLimit(options) : error)
-                                        .orElseThrow()))
-                .onComplete(this::finish);
+    /** @throws Problem if the body does not fit */
+    void runOnce(SqlOnce<SqlConnection> once, Intake intake, Attempt attempt) {
+        Intake.Ticket ticket = Upload.end(context, intake);
+        Function<SqlConnection, Mono<String>> handler =
+                Futures.work(transaction -> work(transaction).map(answer -> {
+                    attempt.begin(List.of());
+                    return attempt.answer(answer, false);
+                }));
+        Mono<String> transaction = once.serve(attempt.operation(), (connection, unused) -> handler.apply(connection))
+                .doFirst(() -> hasTurn = true)
+                .onErrorMap(Late.class, late -> Problem.timeLimit(options))
+                .doOnError(error -> {
+                    // begun only now, so that the attempt also explains a connection that the work has lost
+                    if (error == outcome.future().cause()) {
+                        attempt.begin(List.of());
+                    }
+                });
+        // a close handler would replace that of the application
+        Flux<Long> gone = Flux.interval(LOOK_FOR_CLIENT)
+                .takeWhile(tick -> !hasTurn)
+                .filter(tick -> response.closed() || response.ended())
+                .concatWith(Mono.never());
+        Futures.start(intake.serve(attempt, transaction, task -> requestContext.runOnContext(nothing -> task.run()))
+                        .takeUntilOther(gone))
+                .onComplete(result -> {
+                    ticket.close();
+                    finish(result, attempt.hasCommitted());
+                });
     }
 
-    /** Commits the same statuses as with a key, so that the header does not change the effect of a request. */
-    void runWithoutKey(VertxOnce once) {
-        once.runWithoutId(transaction -> work(transaction)
-                        .compose(answer -> Attempt.commits(options, answer.status())
-                                ? Future.succeededFuture(answer)
-                                : Future.failedFuture(new RolledBack(answer))))
-                .recover(this::failedWithoutKey)
-                .onComplete(this::finish);
+    /** Commits the same responses as with a key, so that the header does not change the effect of a request. */
+    void runWithoutKey(SqlOnce<SqlConnection> once) {
+        Future<Response> committed = Futures.start(once.serveWithoutId(Futures.work(transaction -> work(transaction)
+                .compose(answer -> Attempt.commits(options, answer)
+                        ? Future.succeededFuture(answer)
+                        : Future.failedFuture(new RolledBack(answer))))));
+        committed.recover(this::failedWithoutKey).onComplete(result -> finish(result, committed.succeeded()));
     }
 
     private Future<Response> failedWithoutKey(Throwable error) {
         if (error instanceof RolledBack rolledBack) {
-            return Future.succeededFuture(rolledBack.response);
+            return Future.succeededFuture(Attempt.afterRollback(List.of(), rolledBack.response));
         }
         IdempotentResponse answer = outcome.future().result();
         // PostgreSQL commits nothing after a failed statement, which the work has turned into this response
@@ -105,7 +130,7 @@ final class Exchange {
                 && !failure.isTransient()
                 && answer != null
                 && answer.response().status() >= 400) {
-            return Future.succeededFuture(answer.response());
+            return Future.succeededFuture(Attempt.afterRollback(List.of(), answer.response()));
         }
         return Future.failedFuture(error instanceof Late ? new HttpException(503, error) : error);
     }
@@ -121,6 +146,7 @@ final class Exchange {
             }
         });
         List<Map.Entry<String, String>> earlier = headers();
+        earlierCookies = List.copyOf(context.request().cookies());
         Future<Response> limited = outcome.future()
                 .timeout(options.timeLimit().toMillis(), TimeUnit.MILLISECONDS)
                 .recover(error -> Future.failedFuture(error == outcome.future().cause() ? error : new Late(options)))
@@ -155,7 +181,7 @@ final class Exchange {
     }
 
     private static Future<Response> misuse(String rule) {
-        return Future.failedFuture(Problem.internal(rule + " The request was rolled back."));
+        return Future.failedFuture(Problem.misuse(rule + " The request was rolled back."));
     }
 
     /** Tells whether the work, or another handler such as a TimeoutHandler, has taken over the response. */
@@ -169,13 +195,31 @@ final class Exchange {
                 .toList();
     }
 
-    private void finish(AsyncResult<Response> result) {
+    /** The request and the response share their cookies. (R6) */
+    private void restoreCookies() {
+        List<Cookie> earlier = earlierCookies;
+        if (earlier == null) {
+            return;
+        }
+        for (Cookie cookie : List.copyOf(context.request().cookies())) {
+            if (!earlier.contains(cookie)) {
+                response.removeCookie(cookie.getName(), cookie.getDomain(), cookie.getPath(), false);
+            }
+        }
+        earlier.forEach(response::addCookie);
+    }
+
+    /** @param result has no response if the client has left the queue */
+    private void finish(AsyncResult<Response> result, boolean hasCommitted) {
         transactionEnded = true;
         if (!isAnswered()) {
-            if (result.succeeded()) {
-                send(context, result.result());
-            } else {
+            if (!hasCommitted) {
+                restoreCookies();
+            }
+            if (result.failed()) {
                 context.fail(result.cause());
+            } else if (result.result() != null) {
+                send(context, result.result());
             }
             return;
         }
@@ -188,16 +232,17 @@ final class Exchange {
     }
 
     /** Sends a response. A client that has disconnected gets it with its retry. (R8) */
-    static void send(RoutingContext context, Response answer) {
+    static Future<Void> send(RoutingContext context, Response answer) {
         if (!context.request().isEnded()) {
             context.request().resume(); // a paused body would block the next request on this connection
         }
         HttpServerResponse response = context.response().setStatusCode(answer.status());
+        answer.removed().forEach(response.headers()::remove);
         answer.headers().stream()
                 .map(Map.Entry::getKey)
                 .filter(name -> !name.equalsIgnoreCase("Set-Cookie"))
                 .forEach(response.headers()::remove);
         answer.headers().forEach(header -> response.headers().add(header.getKey(), header.getValue()));
-        response.end(Buffer.buffer(answer.body()));
+        return response.end(Buffer.buffer(answer.body()));
     }
 }

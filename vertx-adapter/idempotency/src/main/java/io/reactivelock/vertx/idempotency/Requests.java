@@ -8,16 +8,13 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.auth.User;
 import io.vertx.ext.web.RoutingContext;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The key, the caller and the fingerprint of a request. An unfit request throws a {@link Problem}. */
 final class Requests {
-    private static final Logger LOG = System.getLogger(Requests.class.getName());
-
     private Requests() {}
 
     /** Returns the attempt of a request, or empty if the request has no key and needs none. */
@@ -31,17 +28,16 @@ final class Requests {
         // checked without a key too, so that a route that cannot serve keys fails in its first test
         Buffer body = body(context);
         return Keys.parse(options, request.headers().getAll(Keys.HEADER)).map(key -> {
-            if (body.length() > options.maxRequestBody()) {
-                throw Problem.requestTooLarge(options);
-            }
             String target = request.query() == null ? request.path() : request.path() + "?" + request.query();
-            return new Attempt(options, caller.apply(context), key, method, target, body.getBytes());
+            String type = Objects.toString(request.getHeader("Content-Type"), "");
+            return new Attempt(
+                    options, caller.apply(context), key, new Attempt.Request(method, target, type, body::getBytes));
         });
     }
 
     private static Buffer body(RoutingContext context) {
         if (!context.body().available()) {
-            throw misuse("The route needs a BodyHandler before the handler for the Idempotency-Key.");
+            throw Problem.misuse("The route needs a BodyHandler before the handler for the Idempotency-Key.");
         }
         Buffer body = context.body().buffer();
         if (body != null && body.length() > 0) {
@@ -58,13 +54,9 @@ final class Requests {
     static @Nullable String subject(RoutingContext context) {
         User user = context.user();
         if (user != null && user.subject() == null) {
-            throw misuse("The user has no subject, so the handler for the Idempotency-Key needs a caller function.");
+            throw Problem.misuse(
+                    "The user has no subject, so the handler for the Idempotency-Key needs a caller function.");
         }
         return user == null ? null : user.subject();
-    }
-
-    private static Problem misuse(String rule) {
-        LOG.log(Level.WARNING, rule);
-        return Problem.internal(rule);
     }
 }

@@ -1,7 +1,8 @@
 package io.reactivelock.vertx.idempotency;
 
+import io.reactivelock.fencing.internal.SqlOnce;
 import io.reactivelock.idempotency.IdempotencyOptions;
-import io.reactivelock.pgguard.VertxOnce;
+import io.reactivelock.pgguard.internal.Futures;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.lang.System.Logger;
@@ -16,7 +17,7 @@ final class Sweep {
     private final Vertx vertx;
     private final long timer;
 
-    Sweep(Vertx vertx, VertxOnce once, IdempotencyOptions options) {
+    Sweep(Vertx vertx, SqlOnce<?> once, IdempotencyOptions options) {
         long interval = options.sweepInterval().toMillis();
         // a random start separates instances, and also serves a service that restarts within each interval
         long first = 1 + ThreadLocalRandom.current().nextLong(interval);
@@ -29,8 +30,8 @@ final class Sweep {
         });
     }
 
-    private static Future<Long> deleteExpired(VertxOnce once, IdempotencyOptions options) {
-        return once.forgetOwn(options.expiry())
+    private static Future<Long> deleteExpired(SqlOnce<?> once, IdempotencyOptions options) {
+        return Futures.start(once.forgetOwn(options.expiry()))
                 .onFailure(error -> LOG.log(
                         Level.WARNING,
                         "Could not delete the expired keys of '" + options.consumer() + "'. The next sweep tries again",

@@ -1,19 +1,23 @@
 package io.reactivelock.vertx.idempotency;
 
+import io.reactivelock.fencing.internal.SqlOnce;
+import io.reactivelock.fencing.internal.Transactions;
 import io.reactivelock.idempotency.IdempotencyOptions;
-import io.reactivelock.idempotency.internal.Attempt;
+import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Problem;
 import io.reactivelock.idempotency.internal.Storage;
 import io.reactivelock.pgguard.VertxFencingGuard;
-import io.reactivelock.pgguard.VertxOnce;
+import io.reactivelock.pgguard.internal.ClientInternals;
+import io.reactivelock.pgguard.internal.ClientPool;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.BodyHandler;
+import io.vertx.ext.web.handler.SecurityPolicyHandler;
 import io.vertx.sqlclient.Pool;
+import io.vertx.sqlclient.SqlConnection;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -34,12 +38,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VertxIdempotency implements AutoCloseable {
     private final IdempotencyOptions options;
-    private final VertxOnce once;
+    private final SqlOnce<SqlConnection> once;
+    private final Intake intake;
     private final Sweep sweep;
 
-    private VertxIdempotency(Vertx vertx, VertxOnce once, IdempotencyOptions options) {
-        this.options = options;
-        this.once = once.maxWait(options.maxWait()).maxResult(Storage.maxResult(options));
+    private VertxIdempotency(Vertx vertx, ClientPool pool, IdempotencyOptions options) {
+        this.options = Objects.requireNonNull(options, "options");
+        SqlOnce<SqlConnection> ids = new SqlOnce<>(
+                        new Transactions<>(pool, Storage.guardOptions(options)), options.consumer(), true)
+                .maxWait(options.maxWait())
+                .maxResult(Storage.maxResult(options));
+        this.once = ids;
+        this.intake = new Intake(
+                options,
+                ClientInternals.maxSize(pool.pool()),
+                new Intake.Store(ids::lookUp, (operation, result) -> ids.remember(operation, unused -> result)));
         this.sweep = new Sweep(Objects.requireNonNull(vertx, "vertx"), once, options);
     }
 
@@ -53,9 +66,8 @@ public final class VertxIdempotency implements AutoCloseable {
      * @return a new instance
      */
     public static VertxIdempotency create(Vertx vertx, Pool pool, IdempotencyOptions options) {
-        Objects.requireNonNull(options, "options");
-        return new VertxIdempotency(
-                vertx, VertxOnce.create(pool, options.consumer(), Storage.guardOptions(options)), options);
+        boolean isMySql = ClientInternals.isMySql(Objects.requireNonNull(pool, "pool"));
+        return new VertxIdempotency(vertx, new ClientPool(pool, isMySql), options);
     }
 
     /**
@@ -68,27 +80,27 @@ public final class VertxIdempotency implements AutoCloseable {
      * @return a new instance
      */
     public static VertxIdempotency createForMySql(Vertx vertx, Pool pool, IdempotencyOptions options) {
-        Objects.requireNonNull(options, "options");
-        return new VertxIdempotency(
-                vertx, VertxOnce.createForMySql(pool, options.consumer(), Storage.guardOptions(options)), options);
+        return new VertxIdempotency(vertx, new ClientPool(pool, true), options);
     }
 
     /**
      * Adds a {@link BodyHandler} to a route. A body above {@link IdempotencyOptions#maxRequestBody()} gets 413 as
-     * problem details, as soon as its length is known, with or without a key. A {@code BodyHandler} of your own works
-     * too, but reads up to its own limit first.
+     * problem details, as soon as its length is known, with or without a key. A body with a key counts toward {@link
+     * IdempotencyOptions#maxMemory()} before it is read. A {@code BodyHandler} of your own works too, but reads first.
      *
      * @param route a route without authentication or user handlers so far
      * @return the same route
      */
     public Route withBody(Route route) {
-        return route.handler(BodyHandler.create(false).setBodyLimit(options.maxRequestBody()))
+        SecurityPolicyHandler admission = context -> Upload.begin(context, options, intake);
+        return route.handler(admission)
+                .handler(BodyHandler.create(false).setBodyLimit(options.maxRequestBody()))
                 .failureHandler(context -> {
                     boolean isOfBodyHandler = context.statusCode() == 413
                             && context.failure() == null
                             && context.body().buffer() == null;
                     if (isOfBodyHandler) {
-                        Exchange.send(context, Problem.requestTooLarge(options).response());
+                        Exchange.send(context, intake.refuse(Problem.requestTooLarge(options)));
                     } else {
                         context.next();
                     }
@@ -120,15 +132,14 @@ public final class VertxIdempotency implements AutoCloseable {
         Objects.requireNonNull(caller, "caller");
         Objects.requireNonNull(work, "work");
         return context -> {
-            Optional<Attempt> attempt;
-            try {
-                attempt = Requests.attempt(context, options, caller);
-            } catch (Problem problem) {
-                Exchange.send(context, problem.response());
-                return;
-            }
             Exchange exchange = new Exchange(context, options, work);
-            attempt.ifPresentOrElse(keyed -> exchange.runOnce(once, keyed), () -> exchange.runWithoutKey(once));
+            try {
+                Requests.attempt(context, options, caller)
+                        .ifPresentOrElse(
+                                attempt -> exchange.runOnce(once, intake, attempt), () -> exchange.runWithoutKey(once));
+            } catch (Problem problem) {
+                Exchange.send(context, intake.refuse(problem));
+            }
         };
     }
 

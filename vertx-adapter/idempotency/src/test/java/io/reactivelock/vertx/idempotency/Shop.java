@@ -75,7 +75,10 @@ record Shop(String uri) {
 
     /** Returns options under which a slow machine causes no 503. */
     static IdempotencyOptions patient(String consumer) {
-        return IdempotencyOptions.defaults().consumer(consumer).timeLimit(PATIENCE);
+        return IdempotencyOptions.defaults()
+                .consumer(consumer)
+                .timeLimit(PATIENCE)
+                .maxQueueTime(PATIENCE);
     }
 
     /** Inserts a payment. Each call has another receipt, so equal responses come from one run. */

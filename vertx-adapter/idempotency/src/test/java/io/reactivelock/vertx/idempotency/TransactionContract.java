@@ -80,6 +80,16 @@ abstract class TransactionContract extends ServedShop {
     }
 
     @Test
+    @DisplayName("R1: work cannot commit by itself")
+    void refusesACommit() {
+        Customer customer = serve((context, transaction) -> pay(context, transaction)
+                .compose(paid -> transaction.query("COMMIT").execute().map(paid)));
+
+        assertThat(await(customer.post("k")).status()).isEqualTo(500);
+        assertThat(List.of(payments(), keys())).containsOnly(0L);
+    }
+
+    @Test
     @DisplayName("R8: the time limit rolls back, and the late work can write nothing")
     void limitsTheTime() {
         Promise<SqlConnection> kept = Promise.promise();

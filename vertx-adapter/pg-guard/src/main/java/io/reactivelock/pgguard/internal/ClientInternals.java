@@ -8,6 +8,8 @@ import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.reflect.Field;
+import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +54,38 @@ public final class ClientInternals {
         } catch (ReflectiveOperationException hidden) { // a wrapper, or a package that its module does not export
             return false;
         }
+    }
+
+    /** Returns the most connections of a pool, or 0 if a wrapper or another version of the client hides them. */
+    public static int maxSize(Pool pool) {
+        try {
+            Object layer = pool;
+            for (int depth = 0; depth < 8 && !(layer instanceof Integer); depth++) {
+                layer = inner(layer);
+            }
+            return layer instanceof Integer size ? size : 0;
+        } catch (ReflectiveOperationException | InaccessibleObjectException hidden) {
+            return 0;
+        }
+    }
+
+    /** Returns the next of the client's layers around the size of a pool. Their number depends on the version. */
+    private static Object inner(Object layer) throws ReflectiveOperationException {
+        for (Class<?> type = layer.getClass(); type.getName().startsWith("io.vertx."); type = type.getSuperclass()) {
+            for (Field field : type.getDeclaredFields()) {
+                if (field.getName().equals(type.getSimpleName().equals("SqlConnectionPool") ? "maxSize" : "pool")
+                        || field.getName().equals("delegate")) {
+                    field.setAccessible(true);
+                    return field.get(layer);
+                }
+            }
+        }
+        if (!layer.getClass().getName().startsWith("io.vertx.")) {
+            throw new NoSuchFieldException("a wrapper of the application");
+        }
+        Method get = layer.getClass().getMethod("get");
+        get.setAccessible(true);
+        return get.invoke(layer);
     }
 
     /** Returns an object that stays the same for each borrower of one session, if the client shows it. */

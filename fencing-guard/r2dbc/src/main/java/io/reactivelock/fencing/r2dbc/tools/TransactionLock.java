@@ -185,10 +185,11 @@ public final class TransactionLock {
         Mono<T> call = tools.transactions()
                 .aroundLocks(
                         locks.what(),
-                        isLimited -> connection -> locks.locking(isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
-                                .apply(connection)
-                                .filter(all -> all)
-                                .flatMapMany(all -> whenLocked.apply(connection)));
+                        isLimited ->
+                                connection -> locks.locking(isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
+                                        .apply(connection)
+                                        .filter(all -> all)
+                                        .flatMapMany(all -> whenLocked.apply(connection)));
         for (NestedWriteCheck mark : marks) {
             call = mark.refuseInside(locks.what(), call);
         }

@@ -6,13 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.SqlOnce;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.Outcome;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /** Operation ids in a caller's transaction, which only R2DBC offers. {@code RunOnceContract} has the other tests. */
 abstract class OnceContract extends ToolScenarios {
@@ -79,5 +83,38 @@ abstract class OnceContract extends ToolScenarios {
         commit(first);
         other.join();
         assertThat(amount()).isEqualTo(7);
+    }
+
+    @Test
+    @DisplayName("R1: an attempt that begins again can lose its id to a waiting one, and then commits nothing")
+    void aRestartKeepsOneEffect() {
+        insertAccount();
+        SqlOnce<Connection> requests = new SqlOnce<>(R2dbcPool.transactions(pool, PATIENT), name, false);
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        Sinks.Empty<Void> mayRestart = Sinks.empty();
+        CompletableFuture<String> first = requests.serve(
+                        "request",
+                        (it, transaction) -> mayRestart
+                                .asMono()
+                                .doFirst(() -> begun.complete(null))
+                                .then(transaction
+                                        .restart(Isolation.READ_COMMITTED)
+                                        .onErrorComplete())
+                                .then(Mono.defer(() -> increment(it)).onErrorComplete())
+                                .thenReturn("first"))
+                .onErrorReturn(FencingGuardException.class, "second")
+                .toFuture();
+        CompletableFuture.anyOf(begun, first).join();
+        assertThat(requests.lookUp("request").block(PATIENCE)).isNull();
+        CompletableFuture<String> second = requests.serve(
+                        "request", (it, transaction) -> increment(it).thenReturn("second"))
+                .toFuture();
+        awaitWaiting(1);
+
+        mayRestart.tryEmitEmpty();
+
+        assertThat(first.join()).isEqualTo(second.join());
+        assertThat(requests.lookUp("request").block(PATIENCE)).isEqualTo(second.join());
+        assertThat(amount()).isOne();
     }
 }

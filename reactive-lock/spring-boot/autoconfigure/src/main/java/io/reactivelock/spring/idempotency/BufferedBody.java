@@ -3,7 +3,12 @@ package io.reactivelock.spring.idempotency;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.idempotency.IdempotencyOptions;
+import io.reactivelock.idempotency.internal.Intake;
+import io.reactivelock.idempotency.internal.Problem;
+import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.core.io.buffer.DefaultDataBufferFactory;
@@ -25,27 +30,34 @@ final class BufferedBody {
     /** The limit of RFC 2046. It also bounds the cost of the search. */
     private static final int LONGEST_BOUNDARY = 70;
 
-    private final byte[] bytes;
-    private final byte[] identity;
+    /** Spring's parser recurses for each part of one buffer, so the parts arrive in small buffers. */
+    private static final int SLICE = 2048;
 
-    private BufferedBody(byte[] bytes, byte[] identity) {
+    private final byte[] bytes;
+    private final MediaType type;
+    private final Supplier<byte[]> identity;
+
+    private BufferedBody(byte[] bytes, MediaType type, Supplier<byte[]> identity) {
         this.bytes = bytes;
+        this.type = type;
         this.identity = identity;
     }
 
-    /** Reads the body. Completes empty if it exceeds the limit, without reading the rest. */
-    static Mono<BufferedBody> read(ServerWebExchange exchange, int limit) {
+    /** Reads the body within the limits of size, time and memory, or fails with a {@link Problem}. */
+    static Mono<BufferedBody> read(ServerWebExchange exchange, IdempotencyOptions options, Intake.Ticket ticket) {
         HttpHeaders headers = exchange.getRequest().getHeaders();
-        if (headers.getContentLength() > limit) {
-            return Mono.empty();
-        }
+        int limit = options.maxRequestBody();
+        int expected = (int) Math.min(limit, Math.max(0, headers.getContentLength()));
         MediaType type = contentType(headers);
         boolean isForm = type.getType().equals("multipart") || MediaType.APPLICATION_FORM_URLENCODED.includes(type);
-        return LimitedBytes.read(exchange.getRequest().getBody(), limit)
+        return LimitedBytes.read(exchange.getRequest().getBody(), expected, limit, ticket::resize)
                 .onErrorReturn(e -> isForm && e instanceof IllegalStateException, NONE) // a second reader
                 .flatMap(bytes -> bytes.length == 0 && isForm
-                        ? LimitedBytes.read(parsed(exchange), limit).map(fields -> new BufferedBody(NONE, fields))
-                        : Mono.just(new BufferedBody(bytes, withoutBoundary(bytes, type))));
+                        ? LimitedBytes.read(parsed(exchange), 0, limit, ticket::resize)
+                                .map(fields -> new BufferedBody(NONE, type, () -> fields))
+                        : Mono.just(new BufferedBody(bytes, type, () -> withoutBoundary(bytes, type))))
+                .switchIfEmpty(Mono.error(() -> Problem.requestTooLarge(options)))
+                .timeout(options.timeLimit(), Mono.error(() -> Problem.slowRequest(options)));
     }
 
     boolean isEmpty() {
@@ -54,12 +66,15 @@ final class BufferedBody {
 
     /** Emits the bytes, for each subscriber. */
     Flux<DataBuffer> content() {
-        return Flux.defer(() -> isEmpty() ? Flux.empty() : Flux.just(wrap(bytes)));
+        int slice = type.getType().equals("multipart") ? SLICE : Math.max(1, bytes.length);
+        return Flux.range(0, (bytes.length + slice - 1) / slice)
+                .map(i -> ByteBuffer.wrap(bytes, i * slice, Math.min(slice, bytes.length - i * slice)))
+                .map(DefaultDataBufferFactory.sharedInstance::wrap);
     }
 
     /** Returns the bytes for the fingerprint. */
     byte[] identity() {
-        return identity;
+        return identity.get();
     }
 
     private static MediaType contentType(HttpHeaders headers) {

@@ -75,6 +75,13 @@ final class HeldResponse extends AbstractServerHttpResponse {
         });
     }
 
+    /** Runs the {@code beforeCommit} actions of a handler that has failed, and emits its headers. */
+    Mono<Response> abandon() {
+        return Mono.defer(this::setComplete)
+                .onErrorComplete() // the handler's error counts
+                .then(Mono.fromSupplier(() -> new Response(500, headers(this), new byte[0])));
+    }
+
     /** Signals no error for a body above the limit, because Spring would release its buffer a second time. */
     @Override
     protected Mono<Void> writeWithInternal(Publisher<? extends DataBuffer> content) {

@@ -15,6 +15,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.web.reactive.DispatcherHandler;
 
 /**
@@ -41,6 +42,22 @@ public final class IdempotencyAutoConfiguration {
         }
     }
 
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+    @ConditionalOnClass({DispatcherHandler.class, R2dbcTransactionManager.class})
+    @ConditionalOnBooleanProperty(name = "reactive-lock.idempotency.enabled", matchIfMissing = true)
+    static class Transactions {
+        @Bean
+        static JoiningManagers.ForAnnotations reactiveLockJoiningAnnotations(ApplicationContext beans) {
+            return new JoiningManagers.ForAnnotations(beans);
+        }
+
+        @Bean
+        static JoiningManagers.ForOperators reactiveLockJoiningOperators() {
+            return new JoiningManagers.ForOperators();
+        }
+    }
+
     /** Native image hints for the classes that the filter looks for, and for {@link RequestConnection}'s proxy. */
     static final class Hints implements RuntimeHintsRegistrar {
         private static final String CONNECTION = "io.r2dbc.spi.Connection";
@@ -48,6 +65,8 @@ public final class IdempotencyAutoConfiguration {
         @Override
         public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
             IdempotencyFilter.NEEDED.keySet().forEach(type -> hints.reflection().registerTypeIfPresent(loader, type));
+            hints.reflection().registerTypeIfPresent(loader, KeyedRequests.POOL);
+            hints.reflection().registerTypeIfPresent(loader, PrincipalCaller.AUTHENTICATION);
             hints.reflection().registerTypeIfPresent(loader, CONNECTION, MemberCategory.INVOKE_PUBLIC_METHODS);
             hints.proxies().registerJdkProxy(TypeReference.of(CONNECTION), TypeReference.of("io.r2dbc.spi.Wrapped"));
         }

@@ -76,6 +76,12 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
                 throw new IllegalStateException("idempotent requests need the dependency " + artifact);
             }
         });
+        for (String pattern : Routes.withoutRoute(beans, paths)) {
+            LOG.warn(
+                    "reactive-lock.idempotency.paths has {}, which matches no route and protects nothing;"
+                            + " patterns omit spring.webflux.base-path",
+                    pattern);
+        }
         List<HandlerMapping> mappings =
                 beans.getBeanProvider(HandlerMapping.class).orderedStream().toList();
         selection = new Selection(paths, annotated, mappings, new KeyedRequests(beans, properties));
@@ -86,12 +92,6 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
         String property = "reactive-lock.idempotency.paths";
         if (!path.startsWith("/")) {
             throw new InvalidConfigurationPropertyValueException(property, path, "A pattern must start with '/'.");
-        }
-        String base = beans.getEnvironment()
-                .getProperty("spring.webflux.base-path", "")
-                .replaceAll("^/|/$", "");
-        if (!base.isEmpty() && path.startsWith("/" + base + "/")) {
-            LOG.warn("{} are relative to spring.webflux.base-path, but {} starts with it", property, path);
         }
         PathPatternParser parser = beans.getBeanProvider(RequestMappingHandlerMapping.class).stream()
                 .map(RequestMappingHandlerMapping::getPathPatternParser)

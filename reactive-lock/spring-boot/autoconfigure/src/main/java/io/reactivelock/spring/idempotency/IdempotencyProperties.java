@@ -24,6 +24,9 @@ import org.springframework.util.unit.DataSize;
  * @param maxWait Maximum time that a request waits for a running request with the same key, before it gets status 409.
  * @param timeLimit Maximum time for a handler and its response. Afterwards, the work rolls back.
  * @param storeServerErrors Whether a response with a 5xx status is stored and commits its work.
+ * @param maxRunning Maximum number of requests with a key that run at once. 0 stands for four fifths of the pool.
+ * @param maxQueueTime Maximum time that a request waits for its turn, before it gets status 503.
+ * @param maxMemory Maximum size of all requests with a key. A request that does not fit gets status 503.
  */
 @ConfigurationProperties(value = "reactive-lock.idempotency", ignoreUnknownFields = false)
 record IdempotencyProperties(
@@ -39,4 +42,7 @@ record IdempotencyProperties(
         @DefaultValue("5m") Duration sweepInterval,
         @DefaultValue("100ms") Duration maxWait,
         @DefaultValue("30s") Duration timeLimit,
-        @DefaultValue("false") boolean storeServerErrors) {}
+        @DefaultValue("false") boolean storeServerErrors,
+        @DefaultValue("0") int maxRunning,
+        @DefaultValue("5s") Duration maxQueueTime,
+        @DefaultValue("32MB") DataSize maxMemory) {}

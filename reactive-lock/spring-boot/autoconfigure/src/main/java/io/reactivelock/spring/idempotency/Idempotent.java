@@ -18,10 +18,9 @@ import java.lang.annotation.Target;
  * }
  * }</pre>
  *
- * <p>The handler runs in a transaction at READ COMMITTED, which repositories, {@code DatabaseClient} and
- * {@code @Transactional} methods join. The response leaves after the commit. An exception that no
- * {@code @ExceptionHandler} answers rolls back, so a retry runs the handler again. A client that disconnects does not
- * cancel the handler.
+ * <p>The handler runs in one transaction, which repositories, {@code DatabaseClient} and {@code @Transactional}
+ * methods join. It has the isolation level of the first such method, or else that of the database. The response leaves
+ * after the commit. An exception rolls back. A client that disconnects does not cancel the handler.
  *
  * <p>Startup fails if the annotation would have no effect, or if the handler is also {@code @Locked}.
  */

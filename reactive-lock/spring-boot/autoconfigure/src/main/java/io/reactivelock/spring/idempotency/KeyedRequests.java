@@ -1,25 +1,32 @@
 package io.reactivelock.spring.idempotency;
 
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.PoolMetrics;
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
-import io.reactivelock.Lease;
+import io.r2dbc.spi.Wrapped;
+import io.reactivelock.fencing.FencingGuardObserver;
+import io.reactivelock.fencing.internal.SqlOnce;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.fencing.r2dbc.tools.Once;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
+import io.reactivelock.idempotency.CanonicalBody;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import io.reactivelock.idempotency.internal.Attempt;
+import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Keys;
 import io.reactivelock.idempotency.internal.Problem;
 import io.reactivelock.idempotency.internal.Response;
 import io.reactivelock.idempotency.internal.Storage;
 import java.net.URI;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.codec.ServerCodecConfigurer;
 import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.http.server.reactive.ServerHttpResponse;
+import org.springframework.util.ClassUtils;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilterChain;
 import reactor.core.publisher.Flux;
@@ -31,6 +38,8 @@ import reactor.util.Loggers;
 final class KeyedRequests {
     private static final Logger LOG = Loggers.getLogger(KeyedRequests.class);
 
+    static final String POOL = "io.r2dbc.pool.ConnectionPool";
+
     private final Setup setup;
     private final IdempotencyOptions options;
     private final IdempotencyCaller caller;
@@ -39,23 +48,46 @@ final class KeyedRequests {
     record Setup(
             IdempotencyOptions options,
             ConnectionFactory pool,
-            Once once,
+            SqlOnce<Connection> once,
+            Intake intake,
             ServerCodecConfigurer codecs,
             @Nullable R2dbcFencingGuard transactionGuard) {}
 
     KeyedRequests(ApplicationContext beans, IdempotencyProperties properties) {
-        this.options = PropertyOptions.of(properties);
+        this.options = PropertyOptions.of(properties)
+                .canonicalBody(beans.getBeanProvider(CanonicalBody.class).getIfAvailable(CanonicalBody::json))
+                .observer(FencingGuardObserver.all(beans.getBeanProvider(FencingGuardObserver.class)
+                        .orderedStream()
+                        .toArray(FencingGuardObserver[]::new)));
         // With the guard's bean, startup rejects another database and verifies the schema.
         R2dbcFencingGuard guard = beans.getBean(R2dbcFencingGuard.class);
         boolean checks = beans.getEnvironment()
                 .getProperty("reactive-lock.fencing.transactions", "")
                 .equalsIgnoreCase("true");
         ConnectionFactory pool = beans.getBean(ConnectionFactory.class);
-        Once once = Once.create(pool, options.consumer(), Storage.guardOptions(options))
+        SqlOnce<Connection> once = new SqlOnce<>(
+                        R2dbcPool.transactions(pool, Storage.guardOptions(options)), options.consumer(), false)
                 .maxWait(options.maxWait())
                 .maxResult(Storage.maxResult(options));
-        this.setup = new Setup(options, pool, once, beans.getBean(ServerCodecConfigurer.class), checks ? guard : null);
+        Intake intake = new Intake(
+                options,
+                ClassUtils.isPresent(POOL, beans.getClassLoader()) ? Pools.maxSize(pool) : 0,
+                new Intake.Store(once::lookUp, (operation, result) -> once.remember(operation, unused -> result)));
+        this.setup = new Setup(
+                options, pool, once, intake, beans.getBean(ServerCodecConfigurer.class), checks ? guard : null);
         this.caller = beans.getBeanProvider(IdempotencyCaller.class).getIfAvailable(PrincipalCaller::new);
+    }
+
+    /** Loaded only with r2dbc-pool. */
+    private static final class Pools {
+        static int maxSize(Object factory) {
+            if (factory instanceof ConnectionPool pool) {
+                return pool.getMetrics().map(PoolMetrics::getMaxAllocatedSize).orElse(0);
+            }
+            return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
+                    ? maxSize(inner)
+                    : 0;
+        }
     }
 
     Mono<Void> handle(ServerWebExchange exchange, WebFilterChain chain) {
@@ -63,58 +95,46 @@ final class KeyedRequests {
         try {
             key = Keys.parse(options, exchange.getRequest().getHeaders().getOrEmpty(Keys.HEADER));
         } catch (Problem problem) {
-            return send(exchange.getResponse(), problem.response());
+            return send(exchange.getResponse(), setup.intake().refuse(problem));
         }
         if (key.isEmpty()) {
             return chain.filter(exchange);
         }
-        return BufferedBody.read(exchange, options.maxRequestBody())
-                .flatMap(body -> attempts(exchange, key.get(), body)
-                        .map(attempts -> new KeyedRequest(setup, attempts, exchange, body, chain)))
-                .flatMap(request -> uncancelled(request, exchange).doOnNext(request::copyCookies))
-                .switchIfEmpty(
-                        Mono.fromSupplier(() -> Problem.requestTooLarge(options).response()))
-                .onErrorResume(Problem.class, problem -> Mono.just(problem.response()))
+        long length = Math.max(0, exchange.getRequest().getHeaders().getContentLength());
+        return Mono.using(
+                        () -> setup.intake().admit(length),
+                        ticket -> BufferedBody.read(exchange, options, ticket)
+                                .flatMap(body -> attempt(exchange, key.get(), body)
+                                        .flatMap(attempt ->
+                                                new KeyedRequest(setup, attempt, exchange, body, chain).run())))
+                .onErrorResume(
+                        Problem.class, problem -> Mono.just(setup.intake().refuse(problem)))
                 .flatMap(response -> send(exchange.getResponse(), response))
                 .onErrorStop(); // G11
     }
 
-    private Mono<Supplier<Attempt>> attempts(ServerWebExchange exchange, String key, BufferedBody body) {
+    private Mono<Attempt> attempt(ServerWebExchange exchange, String key, BufferedBody body) {
         ServerHttpRequest request = exchange.getRequest();
         URI uri = request.getURI();
-        String target = uri.getRawPath() + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery());
-        String method = request.getMethod().name();
-        return caller.of(exchange)
-                .singleOptional()
-                .map(name -> () -> new Attempt(options, name.orElse(null), key, method, target, body.identity()));
+        Attempt.Request parts = new Attempt.Request(
+                request.getMethod().name(),
+                uri.getRawPath() + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery()),
+                Objects.toString(request.getHeaders().getFirst(HttpHeaders.CONTENT_TYPE), ""),
+                body::identity);
+        return caller.of(exchange).singleOptional().map(name -> new Attempt(options, name.orElse(null), key, parts));
     }
 
-    /**
-     * The work continues after the client has disconnected, so that its retry finds the response. (R8) Under the lock
-     * of an earlier filter, it stops instead, because a cancel also means that this lock is released or lost.
-     */
-    private static Mono<Response> uncancelled(KeyedRequest request, ServerWebExchange exchange) {
-        return Mono.create(sink -> {
-            AtomicBoolean isGone = new AtomicBoolean();
-            sink.onCancel(() -> {
-                isGone.set(true);
-                Lease.current(sink.contextView()).ifPresent(lease -> request.stop());
-            });
-            request.run().contextWrite(sink.contextView()).subscribe(sink::success, failure -> {
-                if (isGone.get()) {
-                    LOG.warn(exchange.getLogPrefix() + "Idempotent request failed without a client", failure);
-                } else {
-                    sink.error(failure);
-                }
-            });
-        });
+    static void setHeaders(ServerHttpResponse target, Response response) {
+        HttpHeaders headers = target.getHeaders();
+        response.removed().forEach(headers::remove);
+        response.headers().forEach(header -> headers.remove(header.getKey()));
+        response.headers().forEach(header -> headers.add(header.getKey(), header.getValue()));
     }
 
     private static Mono<Void> send(ServerHttpResponse target, Response response) {
         target.setRawStatusCode(response.status());
+        setHeaders(target, response);
         HttpHeaders headers = target.getHeaders();
-        response.headers().forEach(header -> headers.remove(header.getKey()));
-        response.headers().forEach(header -> headers.add(header.getKey(), header.getValue()));
         headers.remove(HttpHeaders.TRANSFER_ENCODING);
         byte[] body = response.body();
         if (body.length == 0) {

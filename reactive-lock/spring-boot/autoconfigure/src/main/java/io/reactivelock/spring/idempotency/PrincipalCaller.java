@@ -11,8 +11,9 @@ import reactor.core.publisher.Mono;
 
 /** The default owner of a key: the name of the request's principal. (R4) */
 final class PrincipalCaller implements IdempotencyCaller {
-    private final boolean hasSecurity = ClassUtils.isPresent(
-            "org.springframework.security.core.Authentication", PrincipalCaller.class.getClassLoader());
+    static final String AUTHENTICATION = "org.springframework.security.core.Authentication";
+
+    private final boolean hasSecurity = ClassUtils.isPresent(AUTHENTICATION, PrincipalCaller.class.getClassLoader());
 
     @Override
     public Mono<String> of(ServerWebExchange exchange) {
@@ -23,7 +24,7 @@ final class PrincipalCaller implements IdempotencyCaller {
     private String stableName(Principal principal) {
         String name = Objects.toString(principal.getName(), "");
         if (isIdentity(name, principal) || (hasSecurity && Security.isIdentity(name, principal))) {
-            throw Problem.internal("The name of the principal is the identity of an object, but must be the same for"
+            throw Problem.misuse("The name of the principal is the identity of an object, but must be the same for"
                     + " each retry. Give the principal a name, or define an IdempotencyCaller bean.");
         }
         return name;

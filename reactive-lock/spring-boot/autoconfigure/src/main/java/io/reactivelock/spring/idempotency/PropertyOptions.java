@@ -26,6 +26,9 @@ final class PropertyOptions {
                 .set("max-wait", given.maxWait(), IdempotencyOptions::maxWait)
                 .set("time-limit", given.timeLimit(), IdempotencyOptions::timeLimit)
                 .set("store-server-errors", given.storeServerErrors(), IdempotencyOptions::storeServerErrors)
+                .set("max-running", given.maxRunning(), IdempotencyOptions::maxRunning)
+                .set("max-queue-time", given.maxQueueTime(), IdempotencyOptions::maxQueueTime)
+                .set("max-memory", given.maxMemory(), (all, size) -> all.maxMemory(bytes(size)))
                 .options;
     }
 

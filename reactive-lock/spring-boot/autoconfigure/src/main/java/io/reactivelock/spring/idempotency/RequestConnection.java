@@ -2,7 +2,6 @@ package io.reactivelock.spring.idempotency;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Wrapped;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Map;
@@ -25,12 +24,14 @@ final class RequestConnection extends ConnectionHolder {
     private final Connection lent;
     private final Connection guarded;
     private final Map<Object, Boolean> rollbackOnlyAtSavepoints = new ConcurrentHashMap<>();
+    private final Parts parts;
     private volatile boolean isRollbackOnly;
     private volatile boolean hasEnded;
 
-    RequestConnection(Connection lent) {
+    RequestConnection(Connection lent, Parts parts) {
         super(lent, true);
         this.lent = lent;
+        this.parts = parts;
         this.guarded = (Connection) Proxy.newProxyInstance(
                 Connection.class.getClassLoader(), new Class<?>[] {Connection.class, Wrapped.class}, this::invoke);
         setSynchronizedWithTransaction(true);
@@ -68,7 +69,10 @@ final class RequestConnection extends ConnectionHolder {
             case "equals" -> arguments[0] == guarded;
             case "hashCode" -> hashCode();
             case "toString" -> "connection of an idempotent request";
-            case "unwrap" -> arguments == null ? lent : unwrap((Class<?>) arguments[0]);
+            case "unwrap" -> {
+                parts.noteUnseen();
+                yield arguments == null ? lent : unwrap((Class<?>) arguments[0]);
+            }
             default -> forward(method, arguments);
         };
     }
@@ -96,10 +100,15 @@ final class RequestConnection extends ConnectionHolder {
         } else if (name.equals("rollbackTransactionToSavepoint")) {
             isRollbackOnly = rollbackOnlyAtSavepoints.getOrDefault(arguments[0], isRollbackOnly);
         }
-        try {
-            return method.invoke(lent, arguments);
-        } catch (InvocationTargetException e) {
-            throw e.getTargetException();
+        if (name.equals("createStatement")) {
+            String sql = (String) arguments[0];
+            return parts.note(sql, lent.createStatement(sql));
         }
+        if (name.equals("createBatch")) {
+            parts.noteUnseen();
+        } else if (name.equals("createSavepoint")) {
+            parts.noteSavepoint();
+        }
+        return Effects.call(lent, method, arguments);
     }
 }

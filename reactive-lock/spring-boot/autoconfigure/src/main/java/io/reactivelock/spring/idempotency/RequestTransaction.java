@@ -8,18 +8,26 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Result;
+import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.Restartable;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.idempotency.internal.Problem;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
+import org.springframework.r2dbc.connection.ConnectionFactoryUtils;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
-import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.ReactiveTransaction;
+import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionContextManager;
 import org.springframework.transaction.reactive.TransactionSynchronization;
@@ -33,9 +41,9 @@ import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
- * Spring's view of the transaction that {@code Once} has opened for a request.
+ * Spring's view of the transaction that the guard has opened for a request.
  *
- * <p>{@code Once} begins and ends the transaction, because Spring's manager sets no idle timeout, misses a transaction
+ * <p>The guard begins and ends the transaction, because Spring's manager sets no idle timeout, misses a transaction
  * that MySQL has ended, and lets a statement cross its rollback. This class does the rest of a manager's job: it binds
  * the connection, honours rollback-only, and calls the synchronizations.
  */
@@ -45,24 +53,47 @@ final class RequestTransaction {
     /** {@code OutsideTransactionLockClient} chooses its remedy by this name. */
     private static final String NAME = "idempotent request";
 
+    private static final Set<Integer> APART = Set.of(
+            TransactionDefinition.PROPAGATION_REQUIRES_NEW,
+            TransactionDefinition.PROPAGATION_NOT_SUPPORTED,
+            TransactionDefinition.PROPAGATION_NEVER);
+
+    /** Runs the deferred checks now, and keeps them deferred for the rest of the transaction. */
+    private static final String CHECK_DEFERRED = "SAVEPOINT reactive_lock_deferred; SET CONSTRAINTS ALL IMMEDIATE;"
+            + " ROLLBACK TO reactive_lock_deferred; RELEASE reactive_lock_deferred";
+
     private final ConnectionFactory pool;
+    private final boolean isMySql;
+    private final @Nullable R2dbcFencingGuard guard;
+    private final Parts parts;
+    private final Map<ReactiveTransaction, Joined> joined = new ConcurrentHashMap<>();
     private final Connection connection;
     private final RequestConnection handle;
     private final Context context = newContext();
     private final TransactionSynchronizationManager resources =
             new TransactionSynchronizationManager(context.get(TransactionContext.class));
 
+    /** Whether the database may have deferred constraints. */
+    private volatile boolean mayDefer;
+
     /** Whether the callbacks before the commit have run. */
     private volatile boolean isPrepared;
 
-    RequestTransaction(ConnectionFactory pool, Connection connection) {
-        this.pool = pool;
+    /** @param synchronizations their number at the start of the part */
+    private record Joined(Parts.Part part, boolean hasSavepoint, int synchronizations) {}
+
+    RequestTransaction(
+            KeyedRequests.Setup setup, Connection connection, Restartable transaction, Consumer<Problem> stop) {
+        this.pool = setup.pool();
+        this.isMySql = R2dbcPool.isMySql(pool);
+        this.guard = setup.transactionGuard();
         this.connection = connection;
-        this.handle = new RequestConnection(connection);
+        this.parts = new Parts(level -> restart(transaction, level), transaction.levelOfSession(), stop, isMySql);
+        this.mayDefer = !isMySql;
+        this.handle = new RequestConnection(connection, parts);
         resources.bindResource(pool, handle);
         resources.setActualTransactionActive(true);
         resources.setCurrentTransactionName(NAME);
-        resources.setCurrentTransactionIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
         resources.initSynchronization();
     }
 
@@ -76,7 +107,7 @@ final class RequestTransaction {
     <T> Mono<T> run(Mono<T> work) {
         return work.doOnTerminate(handle::unbound)
                 .doOnCancel(handle::unbound)
-                .contextWrite(context)
+                .contextWrite(context.put(JoiningManager.Request.class, new Managers()))
                 .onErrorResume(RequestTransaction::isOfDriver, this::unlessLost);
     }
 
@@ -91,17 +122,89 @@ final class RequestTransaction {
      */
     private <T> Mono<T> unlessLost(Throwable failure) {
         return run("/* after an error of an idempotent request */")
-                .onErrorMap(lost -> {
-                    LOG.warn("An idempotent request lost its connection", failure);
-                    return Problem.unavailable("The database is not available.");
-                })
+                .onErrorMap(lost -> Problem.unavailable(failure))
                 .then(Mono.error(failure));
     }
 
-    /** Checks the token of the current lease. {@code Once} clears the variable that MySQL's enforced tables read. */
-    Mono<Void> check(R2dbcFencingGuard guard) {
-        Mono<Void> mark = R2dbcPool.isMySql(pool) ? run("SET @fencing_guard_check = UUID_SHORT()") : Mono.empty();
-        return mark.then(guard.check(connection));
+    /** Asks for deferred constraints in the same round trip, which can save that of their check. */
+    private Mono<Void> restart(Restartable transaction, Isolation level) {
+        Flux<Boolean> ask = Flux.defer(() -> connection
+                        .createStatement("SELECT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgdeferrable)")
+                        .execute())
+                .concatMap(result -> result.map(row -> Boolean.TRUE.equals(row.get(0))))
+                .onErrorReturn(true) // an aborted transaction
+                .doOnNext(exist -> mayDefer = exist);
+        return Mono.when(mayDefer ? ask : Mono.empty(), transaction.restart(level))
+                .then(checkLease());
+    }
+
+    /** Checks the token of the current lease, if each transaction must. MySQL's enforced tables read the variable. */
+    Mono<Void> checkLease() {
+        return Mono.deferContextual(
+                current -> guard == null || Lease.current(current).isEmpty()
+                        ? Mono.empty()
+                        : (isMySql ? run("SET @fencing_guard_check = UUID_SHORT()") : Mono.<Void>empty())
+                                .then(guard.check(connection)));
+    }
+
+    /** Gives each transaction that joins this one the outcome that it would have alone, where that is possible. */
+    private final class Managers implements JoiningManager.Request {
+        @Override
+        public Mono<ReactiveTransaction> begin(
+                ReactiveTransactionManager manager, TransactionDefinition definition, boolean isInner) {
+            int propagation = definition.getPropagationBehavior();
+            boolean isNested = propagation == TransactionDefinition.PROPAGATION_NESTED;
+            if (handle.isVoid() || isSuspended() || APART.contains(propagation) || !uses(manager)) {
+                return manager.getReactiveTransaction(definition);
+            }
+            Parts.Part part = parts.add(definition, isInner);
+            Joined state = new Joined(part, isNested, synchronizations().size());
+            return part.begin()
+                    .then(manager.getReactiveTransaction(definition))
+                    .doOnNext(transaction -> joined.put(transaction, state))
+                    .doOnError(failure -> part.end(false));
+        }
+
+        private boolean uses(ReactiveTransactionManager manager) {
+            return manager instanceof R2dbcTransactionManager ofPool
+                    && ofPool.getConnectionFactory() != null
+                    && handle.equals(resources.getResource(ofPool.getConnectionFactory()));
+        }
+
+        @Override
+        public Mono<Void> commit(ReactiveTransactionManager manager, ReactiveTransaction transaction) {
+            if (transaction.isRollbackOnly() && joined.containsKey(transaction)) {
+                return rollBack(manager, transaction);
+            }
+            Joined state = joined.remove(transaction);
+            boolean isToCheck = state != null
+                    && state.part().end(false)
+                    && mayDefer
+                    && state.part().hasEffects();
+            return manager.commit(transaction).then(isToCheck ? checkDeferred() : Mono.empty());
+        }
+
+        /** Spring would doom the whole request, even for a read-only stream that its reader has cancelled. */
+        @Override
+        public Mono<Void> rollBack(ReactiveTransactionManager manager, ReactiveTransaction transaction) {
+            Joined state = joined.remove(transaction);
+            if (state == null) {
+                return manager.rollback(transaction);
+            }
+            state.part().end(true);
+            boolean hasNothingToUndo = !state.hasSavepoint()
+                    && !state.part().hasEffects()
+                    && synchronizations().size() == state.synchronizations();
+            return hasNothingToUndo ? Mono.empty() : manager.rollback(transaction);
+        }
+
+        private Mono<Void> checkDeferred() {
+            return run(CHECK_DEFERRED)
+                    .doOnError(failure -> handle.setRollbackOnly())
+                    .onErrorMap(
+                            R2dbcException.class,
+                            e -> ConnectionFactoryUtils.convertR2dbcException("R2DBC commit", null, e));
+        }
     }
 
     private Mono<Void> run(String sql) {
@@ -122,19 +225,21 @@ final class RequestTransaction {
 
     private Mono<Void> requireIntact() {
         if (handle.isRollbackOnly()) {
-            return Mono.error(new UnexpectedRollbackException("a @Transactional method failed or was cancelled, but"
-                    + " the handler reported success; to continue after a failure, give it the propagation NESTED"));
+            return Mono.error(Problem.rolledBack(
+                    "A @Transactional method failed or was cancelled after a write, but the handler reported success."
+                            + " To continue after such a failure, give the method the propagation NESTED.",
+                    null));
         }
         return isSuspended()
-                ? Mono.error(new IllegalTransactionStateException(
-                        "the handler ended before a method that suspends its transaction"))
+                ? Mono.error(
+                        Problem.rolledBack("The handler ended before a method that suspends its transaction.", null))
                 : Mono.empty();
     }
 
     /**
      * Tells the synchronizations the outcome. Their errors are only logged, because they cannot change it.
      *
-     * @param failure the error of {@code Once}, or null after its commit
+     * @param failure the error of the transaction, or null after its commit
      */
     Mono<Void> complete(@Nullable Throwable failure) {
         if (synchronizations().isEmpty()) {

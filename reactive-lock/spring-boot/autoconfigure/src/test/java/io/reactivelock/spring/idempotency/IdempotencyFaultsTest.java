@@ -3,6 +3,7 @@ package io.reactivelock.spring.idempotency;
 import static io.reactivelock.spring.idempotency.RunningTill.PATIENCE;
 import static io.reactivelock.spring.idempotency.RunningTill.await;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
@@ -12,6 +13,8 @@ import io.reactivelock.spring.idempotency.RunningTill.Order;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
+import java.io.IOException;
+import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,8 +74,9 @@ class IdempotencyFaultsTest {
     }
 
     @Test
-    @DisplayName("R8: the time limit stops a running statement, and rolls back a statement that crosses it")
-    void timeLimit() {
+    @DisplayName(
+            "R8: the time limit stops a running statement and an endless body, and rolls back a statement that crosses it")
+    void timeLimit() throws IOException {
         try (RunningTill hasty = new RunningTill(Till.class, url, "reactive-lock.idempotency.time-limit=1s")) {
             Order sleeping = healthy.order();
             CompletableFuture<Void> asleep = new CompletableFuture<>();
@@ -81,6 +85,15 @@ class IdempotencyFaultsTest {
                     .then(hasty.sql.sql("SELECT pg_sleep(3600)").then().doOnSubscribe(s -> asleep.complete(null))));
             assertThat(sendUntil(asleep, hasty, sleeping).body()).contains("not complete within 1000 ms");
             assertRunsAgain(sleeping);
+
+            try (Socket endless = new Socket("localhost", hasty.port())) {
+                String head = "POST /listed/1 HTTP/1.1\r\nHost: a\r\nIdempotency-Key: k\r\nContent-Length: 9\r\n\r\n1";
+                endless.setSoTimeout((int) PATIENCE.toMillis());
+                endless.getOutputStream().write(head.getBytes(UTF_8));
+                assertThat(endless.getInputStream().readNBytes(12))
+                        .asString(UTF_8)
+                        .isEqualTo("HTTP/1.1 408");
+            }
 
             Order crossing = healthy.order();
             CompletableFuture<Void> leaving = new CompletableFuture<>();

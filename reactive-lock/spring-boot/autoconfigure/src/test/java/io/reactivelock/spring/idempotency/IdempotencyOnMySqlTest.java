@@ -24,7 +24,7 @@ import reactor.core.publisher.Mono;
 
 @DisplayName("Idempotent requests on MySQL or MariaDB")
 @Tag("nightly")
-class IdempotencyOnMySqlTest implements TransactionContract {
+class IdempotencyOnMySqlTest implements TransactionContract, HandlerTable {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
@@ -86,7 +86,7 @@ class IdempotencyOnMySqlTest implements TransactionContract {
     }
 
     @Test
-    @DisplayName("R10: DDL commits the key early, so no request gets a success and the work does not run again")
+    @DisplayName("R1: DDL is refused, because it would commit the key and the earlier writes")
     void ddl() {
         Order order = till.order();
         order.handle(exchange -> order.write("before")
@@ -95,8 +95,8 @@ class IdempotencyOnMySqlTest implements TransactionContract {
                 .thenReturn("paid"));
 
         assertThat(order.send().statusCode()).isEqualTo(500);
-        assertThat(order.send().statusCode()).isEqualTo(503);
-        assertThat(order.rows()).containsExactly("before");
-        assertThat(order.runs).hasValue(1);
+        assertThat(order.send().statusCode()).isEqualTo(500);
+        assertThat(order.rows()).isEmpty();
+        assertThat(order.runs).hasValue(2);
     }
 }

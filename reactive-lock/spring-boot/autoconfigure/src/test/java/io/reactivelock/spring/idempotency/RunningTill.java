@@ -57,6 +57,7 @@ final class RunningTill implements AutoCloseable {
                         "reactive-lock.initialize-schema=always",
                         "reactive-lock.defaults.lease-time=10m",
                         "reactive-lock.idempotency.time-limit=5m",
+                        "reactive-lock.idempotency.max-queue-time=5m",
                         "reactive-lock.idempotency.paths=/listed/**");
     }
 

@@ -13,6 +13,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.data.annotation.Id;
 import org.springframework.data.r2dbc.repository.Modifying;
 import org.springframework.data.r2dbc.repository.Query;
@@ -22,6 +23,7 @@ import org.springframework.data.relational.core.mapping.Table;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.client.ReactorResourceFactory;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
@@ -33,6 +35,7 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilter;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.netty.http.HttpResources;
 
@@ -119,6 +122,26 @@ class Till {
             return work.then();
         }
 
+        @Transactional(isolation = Isolation.SERIALIZABLE)
+        public <T> Mono<T> serializable(Mono<T> work) {
+            return work;
+        }
+
+        @Transactional(isolation = Isolation.READ_COMMITTED)
+        public <T> Mono<T> readCommitted(Mono<T> work) {
+            return work;
+        }
+
+        @Transactional
+        public <T> Mono<T> plain(Mono<T> work) {
+            return work;
+        }
+
+        @Transactional(readOnly = true)
+        public <T> Flux<T> reading(Flux<T> work) {
+            return work;
+        }
+
         @TransactionalEventListener
         public void announce(Sold sold) {
             ANNOUNCED.add(sold.id());
@@ -139,6 +162,12 @@ class Till {
         @PostMapping({"/listed/{id}", "/annotated/plain-{id}"})
         Mono<ResponseEntity<?>> plain(@PathVariable String id, ServerWebExchange exchange) {
             return annotated(id, exchange);
+        }
+
+        @ExceptionHandler
+        Mono<Void> taken(DataIntegrityViolationException taken, ServerWebExchange exchange) {
+            exchange.getResponse().setStatusCode(HttpStatus.CONFLICT);
+            return Mono.empty();
         }
 
         @ExceptionHandler

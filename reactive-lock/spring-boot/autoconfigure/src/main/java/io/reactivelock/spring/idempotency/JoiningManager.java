@@ -1,0 +1,74 @@
+package io.reactivelock.spring.idempotency;
+
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.ReactiveTransaction;
+import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Transaction manager that shows an idempotent request the definition of each transaction. Spring ignores the
+ * definition of one that joins another, and offers no hook for it. Outside such a request, this manager only delegates.
+ */
+final class JoiningManager implements ReactiveTransactionManager {
+    private static final Object DEPTH = new Object();
+
+    private final ReactiveTransactionManager manager;
+    private final int ownDepth;
+
+    /** The transaction of an idempotent request, in the Reactor Context of its handler. */
+    interface Request {
+        /**
+         * Begins or joins a transaction.
+         *
+         * @param isInner whether it is known to run inside another one of the application
+         */
+        Mono<ReactiveTransaction> begin(
+                ReactiveTransactionManager manager, TransactionDefinition definition, boolean isInner);
+
+        Mono<Void> commit(ReactiveTransactionManager manager, ReactiveTransaction transaction);
+
+        Mono<Void> rollBack(ReactiveTransactionManager manager, ReactiveTransaction transaction);
+    }
+
+    /** @param ownDepth 1 if the caller counts its own transaction with {@link #deeper}, otherwise 0 */
+    JoiningManager(ReactiveTransactionManager manager, int ownDepth) {
+        this.ownDepth = ownDepth;
+        this.manager = manager instanceof JoiningManager same ? same.manager : manager;
+    }
+
+    @Override
+    public Mono<ReactiveTransaction> getReactiveTransaction(@Nullable TransactionDefinition definition) {
+        TransactionDefinition known = definition == null ? TransactionDefinition.withDefaults() : definition;
+        return either(
+                request -> Mono.deferContextual(context -> request.begin(manager, known, depth(context) > ownDepth)),
+                () -> manager.getReactiveTransaction(definition));
+    }
+
+    static Context deeper(Context context) {
+        return context.hasKey(Request.class) ? context.put(DEPTH, depth(context) + 1) : context;
+    }
+
+    private static int depth(ContextView context) {
+        return context.<Integer>getOrEmpty(DEPTH).orElse(0);
+    }
+
+    @Override
+    public Mono<Void> commit(ReactiveTransaction transaction) {
+        return either(request -> request.commit(manager, transaction), () -> manager.commit(transaction));
+    }
+
+    @Override
+    public Mono<Void> rollback(ReactiveTransaction transaction) {
+        return either(request -> request.rollBack(manager, transaction), () -> manager.rollback(transaction));
+    }
+
+    private static <T> Mono<T> either(Function<Request, Mono<T>> inRequest, Supplier<Mono<T>> outside) {
+        return Mono.deferContextual(
+                context -> context.hasKey(Request.class) ? inRequest.apply(context.get(Request.class)) : outside.get());
+    }
+}
