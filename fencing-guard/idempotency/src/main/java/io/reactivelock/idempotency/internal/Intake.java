@@ -24,6 +24,7 @@ import reactor.util.Loggers;
  * }</pre>
  *
  * <p>The queue and large bodies get three quarters of the memory, so they cannot keep a small retry from its replay.
+ * Large bodies also have their own line for the look at a stored response.
  */
 public final class Intake {
     private static final Logger LOG = Loggers.getLogger(Intake.class);
@@ -39,7 +40,8 @@ public final class Intake {
     private final IdempotencyOptions options;
     private final Store store;
     private final Places running;
-    private final Places lookUps;
+    private final Places smallLookUps = new Places(1);
+    private final Places largeLookUps = new Places(1);
     private final long memory;
     private long used;
 
@@ -59,7 +61,6 @@ public final class Intake {
         this.options = options;
         this.store = store;
         this.running = new Places(options.maxRunning() > 0 ? options.maxRunning() : Math.max(1, size - spare));
-        this.lookUps = new Places(Math.max(1, spare / 2));
         this.memory = Math.max(options.maxMemory(), 2L * options.maxRequestBody());
     }
 
@@ -89,6 +90,12 @@ public final class Intake {
             }
         }
 
+        private boolean isLarge() {
+            synchronized (Intake.this) {
+                return bytes > 2 * OVERHEAD;
+            }
+        }
+
         /** Frees the memory. Further calls do nothing. */
         @Override
         public void close() {
@@ -112,19 +119,20 @@ public final class Intake {
      *
      * @param thread the place for a call of the database after a wait
      */
-    public Mono<Response> serve(Attempt attempt, Mono<String> transaction, Executor thread) {
+    public Mono<Response> serve(Attempt attempt, Ticket ticket, Mono<String> transaction, Executor thread) {
         Mono<Response> run = attempt.run(transaction, store)
                 .doOnNext(this::count)
                 .doOnError(ofHandler -> count(RequestOutcome.FIRST_RUN));
         return running.run(
                         run.map(Mono::just),
                         thread,
-                        Mono.defer(() -> withoutPlace(attempt, thread))
+                        Mono.defer(() -> withoutPlace(attempt, ticket, thread))
                                 .map(response -> Mono.just(response).doOnNext(this::count)))
                 .flatMap(chosen -> chosen);
     }
 
-    private Mono<Response> withoutPlace(Attempt attempt, Executor thread) {
+    private Mono<Response> withoutPlace(Attempt attempt, Ticket ticket, Executor thread) {
+        Places lookUps = ticket.isLarge() ? largeLookUps : smallLookUps;
         boolean mayWait = hasShortQueue();
         Mono<Response> refusal = Mono.fromSupplier(() -> overloaded().response());
         Mono<String> stored = store.lookUp()

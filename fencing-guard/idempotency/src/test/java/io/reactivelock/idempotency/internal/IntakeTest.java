@@ -44,13 +44,19 @@ class IntakeTest {
     }
 
     private CompletableFuture<Integer> send(Intake intake, String key, Mono<Void> work) {
+        Intake.Ticket small = intake.admit(0);
+        small.close();
+        return send(intake, small, key, work);
+    }
+
+    private CompletableFuture<Integer> send(Intake intake, Intake.Ticket ticket, String key, Mono<Void> work) {
         Attempt attempt = new Attempt(options, null, key, AttemptTest.request("POST", "/", ""));
         Mono<String> transaction = work.doFirst(() -> started.add(key)).then(Mono.fromSupplier(() -> {
             attempt.begin(List.of());
             return results.computeIfAbsent(
                     attempt.operation(), id -> attempt.answer(new Response(201, List.of(), new byte[0]), false));
         }));
-        return intake.serve(attempt, transaction, Runnable::run)
+        return intake.serve(attempt, ticket, transaction, Runnable::run)
                 .map(Response::status)
                 .toFuture();
     }
@@ -110,5 +116,25 @@ class IntakeTest {
         first.close();
         intake.admit(MIB / 2);
         assertThatThrownBy(() -> intake.admit(MIB / 2)).hasMessageContaining("too many requests");
+    }
+
+    @Test
+    @DisplayName("R11: a small replay does not wait for the look-ups of large requests")
+    void servesSmallReplaysApart() {
+        CompletableFuture<Void> stuck = new CompletableFuture<>();
+        Intake.Store store = new Intake.Store(
+                id -> Mono.fromSupplier(() -> results.get(id))
+                        .switchIfEmpty(Mono.<String>never().doFirst(() -> stuck.complete(null))),
+                (id, text) -> text);
+        Intake intake = new Intake(options, 1, store);
+        send(intake, "done", Mono.empty()).join();
+        var slow = send(intake, "slow", slowService.asMono());
+        var large = send(intake, intake.admit(MIB), "large", Mono.empty());
+        stuck.join();
+
+        assertThat(send(intake, "done", Mono.empty()))
+                .succeedsWithin(Duration.ofMinutes(1))
+                .isEqualTo(201);
+        assertThat(List.of(slow, large)).noneMatch(CompletableFuture::isDone);
     }
 }

@@ -103,7 +103,11 @@ final class Exchange {
                 .takeWhile(tick -> !hasTurn)
                 .filter(tick -> response.closed() || response.ended())
                 .concatWith(Mono.never());
-        Futures.start(intake.serve(attempt, transaction, task -> requestContext.runOnContext(nothing -> task.run()))
+        Futures.start(intake.serve(
+                                attempt,
+                                ticket,
+                                transaction,
+                                task -> requestContext.runOnContext(nothing -> task.run()))
                         .takeUntilOther(gone))
                 .onComplete(result -> {
                     ticket.close();

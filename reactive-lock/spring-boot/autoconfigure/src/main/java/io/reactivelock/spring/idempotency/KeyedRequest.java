@@ -5,6 +5,7 @@ import io.r2dbc.spi.R2dbcDataIntegrityViolationException;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.internal.Restartable;
 import io.reactivelock.idempotency.internal.Attempt;
+import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Problem;
 import io.reactivelock.idempotency.internal.Response;
 import java.util.List;
@@ -51,7 +52,7 @@ final class KeyedRequest {
     }
 
     /** Emits the response after the end of the transaction, or the error of the handler. */
-    Mono<Response> run() {
+    Mono<Response> run(Intake.Ticket ticket) {
         // Stopped work cancels the call, which then interrupts a running statement.
         Mono<String> stored = Mono.firstWithSignal(
                         stopped.asMono(), setup.once().serve(attempt.operation(), this::work))
@@ -63,7 +64,7 @@ final class KeyedRequest {
                         failure -> hasAnswered && failure instanceof R2dbcDataIntegrityViolationException,
                         failure -> Problem.rolledBack("A deferred constraint has failed at the commit.", failure));
         return Mono.deferContextual(context -> setup.intake()
-                        .serve(attempt, stored, Schedulers.parallel()::schedule)
+                        .serve(attempt, ticket, stored, Schedulers.parallel()::schedule)
                         // A cancel also means that the lock of an earlier filter is released or lost. (R8)
                         .doOnCancel(() -> Lease.current(context).ifPresent(lease -> stop(lockEnded()))))
                 .doOnNext(response -> {

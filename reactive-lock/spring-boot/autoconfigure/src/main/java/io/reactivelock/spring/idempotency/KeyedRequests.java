@@ -106,7 +106,7 @@ final class KeyedRequests {
                         ticket -> BufferedBody.read(exchange, options, ticket)
                                 .flatMap(body -> attempt(exchange, key.get(), body)
                                         .flatMap(attempt ->
-                                                new KeyedRequest(setup, attempt, exchange, body, chain).run())))
+                                                new KeyedRequest(setup, attempt, exchange, body, chain).run(ticket))))
                 .onErrorResume(
                         Problem.class, problem -> Mono.just(setup.intake().refuse(problem)))
                 .flatMap(response -> send(exchange.getResponse(), response))
