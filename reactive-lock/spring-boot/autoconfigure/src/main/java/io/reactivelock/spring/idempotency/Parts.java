@@ -15,13 +15,13 @@ import reactor.core.publisher.Mono;
  * The application's transactions inside that of a request. Each would have its own isolation level without the key.
  * Thread-safe. (R12)
  *
- * <pre>{@code
+ * <pre>
  * a part begins, and the request has    the request's transaction
  * ------------------------------------  ---------------------------------------------------------------
  * no effect and no other part           begins again, for another level or after a failed part
  * otherwise, a level that is enough     stays
  * otherwise                             rolls back, and the client gets the rule
- * }</pre>
+ * </pre>
  */
 final class Parts {
     private final Function<Isolation, Mono<Void>> restart;
