@@ -1,3 +1,4 @@
+import io.reactivelock.idempotency.CanonicalBody;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import java.time.Duration;
 
