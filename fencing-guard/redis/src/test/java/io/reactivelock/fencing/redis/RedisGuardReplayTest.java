@@ -67,6 +67,8 @@ class RedisGuardReplayTest {
         assertUnknown(loseReply(debit, key, () -> {}, cut));
 
         assertThat(direct.sync().get(key)).isEqualTo("90");
+        // A reset fails the call before Lettuce drops the connection, where the next script would be lost too.
+        proxy.whenAccepted(2).block(PATIENCE);
         assertThat(debit.block(PATIENCE)).as("a new subscription").isEqualTo(80);
     }
 
