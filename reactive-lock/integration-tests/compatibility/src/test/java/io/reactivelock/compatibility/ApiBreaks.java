@@ -5,6 +5,7 @@ import io.reactivelock.releases.Release;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.model.AccessModifier;
 import japicmp.model.JApiBehavior;
 import japicmp.model.JApiChangeStatus;
 import japicmp.model.JApiClass;
@@ -13,6 +14,7 @@ import japicmp.model.JApiCompatibilityChangeType;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javassist.CtClass;
@@ -68,6 +70,9 @@ final class ApiBreaks {
     }
 
     private static Stream<String> of(String type, JApiBehavior member) {
+        if (member.getAccessModifier().getOldModifier().equals(Optional.of(AccessModifier.PACKAGE_PROTECTED))) {
+            return Stream.empty(); // no program could call it
+        }
         return Stream.<JApiCompatibility>concat(Stream.of(member), member.getParameters().stream())
                 .flatMap(part -> breaks(signature(type, member), part));
     }

@@ -55,12 +55,7 @@ public final class LockPageServer implements AutoCloseable {
     private final HttpServer server;
     private final URI uri;
 
-    LockPageServer(LockPage page, InetSocketAddress address, @Nullable PageViewer operator, Duration requestTime)
-            throws IOException {
-        this(page, address, operator, List.of(), requestTime);
-    }
-
-    private LockPageServer(
+    LockPageServer(
             LockPage page,
             InetSocketAddress address,
             @Nullable PageViewer operator,
@@ -120,7 +115,7 @@ public final class LockPageServer implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public static LockPageServer start(LockPage page, InetSocketAddress address) throws IOException {
-        return new LockPageServer(page, address, null, REQUEST_TIME);
+        return start(page, address, List.of());
     }
 
     /**

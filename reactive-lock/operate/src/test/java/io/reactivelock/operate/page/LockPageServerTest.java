@@ -119,7 +119,7 @@ class LockPageServerTest {
     void endOfStream() throws IOException {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         LockPage virtual = LockPage.create(LockOperations.create(backend).scheduler(time), "memory");
-        server = new LockPageServer(virtual, LOOPBACK, null, PATIENCE);
+        server = new LockPageServer(virtual, LOOPBACK, null, List.of(), PATIENCE);
         BufferedReader lines =
                 new BufferedReader(new InputStreamReader(send(STREAM).getInputStream(), UTF_8));
         int events = 0;
@@ -135,7 +135,7 @@ class LockPageServerTest {
     @Test
     @DisplayName("drops a client that stalls in its request")
     void stalledClient() throws IOException {
-        server = new LockPageServer(page, LOOPBACK, null, Duration.ofMillis(100));
+        server = new LockPageServer(page, LOOPBACK, null, List.of(), Duration.ofMillis(100));
         Socket stalled = send("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n");
         assertThat(stalled.getInputStream().read()).isEqualTo(-1);
     }
