@@ -23,13 +23,14 @@ import reactor.core.publisher.Mono;
 
 /** Translates an address for Lettuce: one server, Sentinel or a Cluster. */
 final class RedisDriver {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    /** The store repeats a slow attempt, on another seed if the first is silent. A guard connects once. */
+    private static final Duration ATTEMPT = Duration.ofSeconds(10);
 
     private RedisDriver() {}
 
     static Opened<LockBackend> backend(Address address, @Nullable String prefix) {
         if (address.kind() == StoreKind.CLUSTER) {
-            RedisClusterClient client = clusterClient(address);
+            RedisClusterClient client = clusterClient(address, ATTEMPT);
             return backend(RedisLockBackend.create(client), prefix, close(client));
         }
         if (address.tls().isOn()) {
@@ -45,10 +46,10 @@ final class RedisDriver {
 
     static Opened<FencingGuard> guard(Address address) {
         if (address.kind() == StoreKind.CLUSTER) {
-            RedisClusterClient client = clusterClient(address);
+            RedisClusterClient client = clusterClient(address, Patience.FOR_GUARD.time());
             return guard(client, () -> RedisFencingGuard.create(client.connect().reactive()));
         }
-        RedisClient client = client(address, withTimeout(uri(address), address));
+        RedisClient client = client(address, withTimeout(uri(address), address, Patience.FOR_GUARD.time()));
         return guard(client, () -> RedisFencingGuard.create(client.connect().reactive()));
     }
 
@@ -68,13 +69,13 @@ final class RedisDriver {
         return client;
     }
 
-    private static RedisClusterClient clusterClient(Address address) {
+    private static RedisClusterClient clusterClient(Address address, Duration timeout) {
         if (database(address) != 0) {
             throw new IllegalArgumentException("a Cluster has only the database 0");
         }
         List<RedisURI> seeds = address.hosts().stream()
                 .map(host -> complete(RedisURI.Builder.redis(host.name(), host.port()), address))
-                .map(seed -> withTimeout(seed, address))
+                .map(seed -> withTimeout(seed, address, timeout))
                 .toList();
         ClusterClientOptions options =
                 ClusterClientOptions.builder().sslOptions(ssl(address)).build();
@@ -83,10 +84,10 @@ final class RedisDriver {
         return client;
     }
 
-    /** Shortens Lettuce's default of a minute, unless the address has its own timeout. */
-    private static RedisURI withTimeout(RedisURI uri, Address address) {
+    /** Sets the timeout, unless the address has its own. */
+    private static RedisURI withTimeout(RedisURI uri, Address address, Duration timeout) {
         if (!address.parameters().containsKey("timeout")) {
-            uri.setTimeout(TIMEOUT);
+            uri.setTimeout(timeout);
         }
         return uri;
     }

@@ -3,6 +3,7 @@ package io.reactivelock.command;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
+import java.io.IOException;
 import java.util.Locale;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.DisplayName;
@@ -29,7 +30,8 @@ abstract class MySqlTlsContract extends TlsContract {
         server.root()
                 .execute(
                         "CREATE USER shop@'127.0.0.1' IDENTIFIED BY 'Zx+9^{kQ=' REQUIRE X509",
-                        "GRANT ALL ON *.* TO shop@'127.0.0.1'");
+                        "CREATE USER plain@'127.0.0.1'",
+                        "GRANT ALL ON *.* TO shop@'127.0.0.1', plain@'127.0.0.1'");
         runsFenced(url(RIGHT_HOST) + trusting("ca") + client());
         return server;
     }
@@ -38,6 +40,12 @@ abstract class MySqlTlsContract extends TlsContract {
     String url(String host) {
         return flavour.name().toLowerCase(Locale.ROOT) + "://shop:Zx+9^{kQ=@" + host + ":" + database.port() + "/"
                 + database.name() + "?";
+    }
+
+    @Test
+    @DisplayName("tunnel encrypts from the first byte, and checks a given authority")
+    void tunnel() throws IOException {
+        checksTunnel(flavour.name().toLowerCase(Locale.ROOT), "plain", database.port(), database.name());
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.reactivelock.command;
 
 import io.reactivelock.testservers.Ports;
 import io.reactivelock.testservers.PostgresServer;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -46,6 +47,12 @@ class PostgresTlsTest extends TlsContract {
         refuses(url(RIGHT_HOST) + "sslmode=disable", "no encryption");
         connects(url(RIGHT_HOST).replace("shop:Zx+9^{kQ=", "postgres") + "sslmode=disable");
         connects(url(RIGHT_HOST).replace("shop:Zx+9^{kQ=", "postgres"));
+    }
+
+    @Test
+    @DisplayName("tunnel encrypts from the first byte, and checks a given authority")
+    void tunnel() throws IOException {
+        checksTunnel("postgresql", "postgres", server.port(), server.database());
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.reactivelock.command.Scene.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spi.LockBackend;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -105,6 +106,17 @@ abstract class TlsContract {
                 connects(url(WRONG_HOST) + "sslmode=" + mode + client());
                 refuses(url(WRONG_HOST) + "sslmode=" + mode, "");
             }
+        }
+    }
+
+    /** Connects through a proxy that ends TLS, as a user that the server admits without TLS. */
+    void checksTunnel(String scheme, String login, int port, String database) throws IOException {
+        try (TlsTunnel tunnel = new TlsTunnel(files, port)) {
+            String url = scheme + "://" + login + "@" + RIGHT_HOST + ":" + tunnel.port() + "/" + database
+                    + "?sslmode=tunnel";
+            connects(url);
+            connects(url + trusting("ca"));
+            refuses(url + trusting("foreign"), "");
         }
     }
 
