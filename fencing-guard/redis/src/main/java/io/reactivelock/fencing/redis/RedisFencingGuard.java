@@ -52,6 +52,8 @@ public final class RedisFencingGuard extends RecordFencingGuard {
     /** The scripts add a text to this code: Redis 7 and Valkey put ERR before an error of one word. */
     private static final String REFUSED = "FENCED";
 
+    private static final String READ = "return redis.call('GET', KEYS[1])";
+
     /** Errors that precede a script's first write. Redis 6 puts the place in the script before the code. */
     private static final Pattern TRANSIENT = Pattern.compile(
             "(?:ERR .*@user_script: ?\\d+: -)?(?:READONLY|LOADING|BUSY|MASTERDOWN|NOREPLICAS|MISCONF|OOM|CLUSTERDOWN|TRYAGAIN) ");
@@ -238,8 +240,11 @@ public final class RedisFencingGuard extends RecordFencingGuard {
 
     @Override
     protected Mono<StoredFence> read(String key) {
-        return commands.<String>eval("return redis.call('GET', KEYS[1])", ScriptOutputType.VALUE, FenceKeys.fence(key))
-                .next()
+        String[] keys = {FenceKeys.fence(key)};
+        Flux<String> sent = sender == null
+                ? commands.eval(READ, ScriptOutputType.VALUE, keys)
+                : sender.eval(READ, true, ScriptOutputType.VALUE, keys, new String[0]);
+        return sent.next()
                 .map(fence -> fence.split(" ", -1))
                 .map(parts -> new StoredFence(Long.parseLong(parts[0]), parts[1]));
     }

@@ -22,7 +22,7 @@ import reactor.core.publisher.Flux;
 import reactor.util.retry.Retry;
 
 /**
- * Sends scripts that write. After a reconnect, Lettuce writes every unanswered command again, so a script could run
+ * Sends the scripts of the guard. After a reconnect, Lettuce writes every unanswered command again, so a script could run
  * twice, and an error reply could follow its effect. This class notices the second write. (A12)
  */
 final class ScriptSender extends BaseRedisCommandBuilder<String, String> {

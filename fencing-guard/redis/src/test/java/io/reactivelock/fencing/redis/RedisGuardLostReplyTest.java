@@ -51,6 +51,22 @@ class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGua
     @Test
     @DisplayName("A13: a write succeeds after a load balancer has reset the attempts to reconnect")
     void writesAfterResetReconnects() {
+        FencingToken token = advanceAndResetReconnects();
+
+        increment("a", token).block(PATIENCE);
+
+        assertThat(count("a").block(PATIENCE)).isOne();
+    }
+
+    @Test
+    @DisplayName("A13: a read succeeds after a load balancer has reset the attempts to reconnect")
+    void readsAfterResetReconnects() {
+        FencingToken token = advanceAndResetReconnects();
+
+        assertThat(guard.highestToken("a").block(PATIENCE)).isEqualTo(token);
+    }
+
+    private FencingToken advanceAndResetReconnects() {
         FencingToken token = token(7);
         guard.advance("a", token).block(PATIENCE);
         proxy.refuse();
@@ -58,10 +74,7 @@ class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGua
         proxy.cut(Cut.RESET);
         proxy.whenAccepted(accepted + 5).block(PATIENCE);
         proxy.heal();
-
-        increment("a", token).block(PATIENCE);
-
-        assertThat(count("a").block(PATIENCE)).isOne();
+        return token;
     }
 
     @Override
