@@ -7,7 +7,6 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Readable;
 import io.reactivelock.Holder;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 
 /** The stored forms of names, holders and times. */
 final class MySqlValues {
@@ -28,14 +27,6 @@ final class MySqlValues {
 
     static byte[] bytes(String name) {
         return name.getBytes(UTF_8);
-    }
-
-    /** Appends a byte that no text in UTF-8 has, so the result sorts after every continuation of the prefix. */
-    static byte[] aboveAllWith(String prefix) {
-        byte[] lowest = bytes(prefix);
-        byte[] highest = Arrays.copyOf(lowest, lowest.length + 1);
-        highest[lowest.length] = (byte) 0xff;
-        return highest;
     }
 
     static byte[] bytes(Holder holder) {

@@ -11,6 +11,7 @@ import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import io.reactivelock.sql.internal.SqlServerConnections;
+import io.reactivelock.sql.internal.SqlValues;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -45,7 +46,7 @@ final class SqlServerDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         String first = cursor != null && cursor.startsWith(prefix) ? cursor : prefix;
         byte[] from = StoredBytes.from(first);
-        byte[] below = StoredBytes.aboveAllWith(prefix);
+        byte[] below = SqlValues.aboveAllWith(prefix);
         return read("", LockSql.LIST, statement -> statement.bind("first", from).bind("below", below))
                 .map(SqlServerDirectory::page);
     }

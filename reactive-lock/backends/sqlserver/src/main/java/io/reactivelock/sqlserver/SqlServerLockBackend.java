@@ -19,6 +19,7 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.sql.internal.SqlServerConnections;
 import io.reactivelock.sql.internal.SqlServerFailure;
+import io.reactivelock.sql.internal.SqlValues;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -169,7 +170,7 @@ public final class SqlServerLockBackend implements LockBackend {
                         LockSql.FORGET,
                         statement -> statement
                                 .bind("first", StoredBytes.from(prefix))
-                                .bind("below", StoredBytes.aboveAllWith(prefix))
+                                .bind("below", SqlValues.aboveAllWith(prefix))
                                 .bind("micros", TimeUnit.MICROSECONDS.convert(unused)),
                         row -> true)
                 .count()

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.Holder;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 
 /** Converts names and holders to and from their binary columns. */
 final class StoredBytes {
@@ -24,13 +23,6 @@ final class StoredBytes {
     /** Returns the lowest name from a text on. No name is empty, or starts with a zero byte. */
     static byte[] from(String first) {
         return first.isEmpty() ? new byte[] {0} : bytes(first);
-    }
-
-    /** Appends a byte that no text in UTF-8 has, so the result sorts after all names of the prefix. */
-    static byte[] aboveAllWith(String prefix) {
-        byte[] above = Arrays.copyOf(bytes(prefix), bytes(prefix).length + 1);
-        above[above.length - 1] = (byte) 0xFF;
-        return above;
     }
 
     static String name(ByteBuffer bytes) {

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -56,5 +57,13 @@ public final class SqlValues {
     public static String quote(Throwable error) {
         String said = Objects.toString(error.getMessage(), error.toString()).replace("/<unresolved>", "");
         return said.length() <= LONGEST_QUOTE ? said : said.substring(0, LONGEST_QUOTE) + "...";
+    }
+
+    /** Appends a byte that no text in UTF-8 has, so the result sorts after all names of the prefix. */
+    public static byte[] aboveAllWith(String prefix) {
+        byte[] lowest = prefix.getBytes(UTF_8);
+        byte[] above = Arrays.copyOf(lowest, lowest.length + 1);
+        above[lowest.length] = (byte) 0xff;
+        return above;
     }
 }
