@@ -1,5 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
+import io.reactivelock.spring.idempotency.RequestTransaction.Joins;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,21 +21,6 @@ final class JoiningManager implements ReactiveTransactionManager {
     private final ReactiveTransactionManager manager;
     private final int ownDepth;
 
-    /** The transaction of an idempotent request, in the Reactor Context of its handler. */
-    interface Request {
-        /**
-         * Begins or joins a transaction.
-         *
-         * @param isInner whether it is known to run inside another one of the application
-         */
-        Mono<ReactiveTransaction> begin(
-                ReactiveTransactionManager manager, TransactionDefinition definition, boolean isInner);
-
-        Mono<Void> commit(ReactiveTransactionManager manager, ReactiveTransaction transaction);
-
-        Mono<Void> rollBack(ReactiveTransactionManager manager, ReactiveTransaction transaction);
-    }
-
     /** @param ownDepth 1 if the caller counts its own transaction with {@link #deeper}, otherwise 0 */
     JoiningManager(ReactiveTransactionManager manager, int ownDepth) {
         this.ownDepth = ownDepth;
@@ -50,7 +36,7 @@ final class JoiningManager implements ReactiveTransactionManager {
     }
 
     static Context deeper(Context context) {
-        return context.hasKey(Request.class) ? context.put(DEPTH, depth(context) + 1) : context;
+        return context.hasKey(Joins.class) ? context.put(DEPTH, depth(context) + 1) : context;
     }
 
     private static int depth(ContextView context) {
@@ -67,8 +53,8 @@ final class JoiningManager implements ReactiveTransactionManager {
         return either(request -> request.rollBack(manager, transaction), () -> manager.rollback(transaction));
     }
 
-    private static <T> Mono<T> either(Function<Request, Mono<T>> inRequest, Supplier<Mono<T>> outside) {
+    private static <T> Mono<T> either(Function<Joins, Mono<T>> inRequest, Supplier<Mono<T>> outside) {
         return Mono.deferContextual(
-                context -> context.hasKey(Request.class) ? inRequest.apply(context.get(Request.class)) : outside.get());
+                context -> context.hasKey(Joins.class) ? inRequest.apply(context.get(Joins.class)) : outside.get());
     }
 }

@@ -103,6 +103,10 @@ final class JoiningManagers {
                 if (beans.containsBeanDefinition(name)
                         && (all.size() == 1 || beans.getBeanDefinition(name).isPrimary())) {
                     beans.getBeanDefinition(name).setPrimary(false);
+                    // so that this manager still wins an injection by its class
+                    all.stream()
+                            .filter(other -> !other.equals(name) && beans.containsBeanDefinition(other))
+                            .forEach(other -> beans.getBeanDefinition(other).setFallback(true));
                     registry.registerBeanDefinition(
                             NAME,
                             BeanDefinitionBuilder.rootBeanDefinition(JoiningManager.class)

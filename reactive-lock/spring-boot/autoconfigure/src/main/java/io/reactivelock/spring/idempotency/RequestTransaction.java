@@ -107,7 +107,7 @@ final class RequestTransaction {
     <T> Mono<T> run(Mono<T> work) {
         return work.doOnTerminate(handle::unbound)
                 .doOnCancel(handle::unbound)
-                .contextWrite(context.put(JoiningManager.Request.class, new Managers()))
+                .contextWrite(context.put(Joins.class, new Joins()))
                 .onErrorResume(RequestTransaction::isOfDriver, this::unlessLost);
     }
 
@@ -148,9 +148,9 @@ final class RequestTransaction {
     }
 
     /** Gives each transaction that joins this one the outcome that it would have alone, where that is possible. */
-    private final class Managers implements JoiningManager.Request {
-        @Override
-        public Mono<ReactiveTransaction> begin(
+    final class Joins {
+        /** @param isInner whether the transaction is known to run inside another one of the application */
+        Mono<ReactiveTransaction> begin(
                 ReactiveTransactionManager manager, TransactionDefinition definition, boolean isInner) {
             int propagation = definition.getPropagationBehavior();
             boolean isNested = propagation == TransactionDefinition.PROPAGATION_NESTED;
@@ -171,8 +171,7 @@ final class RequestTransaction {
                     && handle.equals(resources.getResource(ofPool.getConnectionFactory()));
         }
 
-        @Override
-        public Mono<Void> commit(ReactiveTransactionManager manager, ReactiveTransaction transaction) {
+        Mono<Void> commit(ReactiveTransactionManager manager, ReactiveTransaction transaction) {
             if (transaction.isRollbackOnly() && joined.containsKey(transaction)) {
                 return rollBack(manager, transaction);
             }
@@ -185,8 +184,7 @@ final class RequestTransaction {
         }
 
         /** Spring would doom the whole request, even for a read-only stream that its reader has cancelled. */
-        @Override
-        public Mono<Void> rollBack(ReactiveTransactionManager manager, ReactiveTransaction transaction) {
+        Mono<Void> rollBack(ReactiveTransactionManager manager, ReactiveTransaction transaction) {
             Joined state = joined.remove(transaction);
             if (state == null) {
                 return manager.rollback(transaction);

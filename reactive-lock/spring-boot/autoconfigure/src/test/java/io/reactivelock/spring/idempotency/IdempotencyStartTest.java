@@ -3,6 +3,8 @@ package io.reactivelock.spring.idempotency;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import io.reactivelock.spring.Locked;
@@ -19,8 +21,11 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.r2dbc.connection.R2dbcTransactionManager;
+import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -153,6 +158,24 @@ class IdempotencyStartTest {
                 runner.withPropertyValues("reactive-lock.idempotency.paths=/payments")
                         .withPropertyValues("reactive-lock.idempotency." + property),
                 message);
+    }
+
+    @Test
+    @DisplayName("keeps the primary transaction manager for an injection by class")
+    void primaryManager() {
+        ConnectionFactory unused = ConnectionFactories.get("r2dbc:postgresql://nobody@127.0.0.1:1/none");
+        R2dbcTransactionManager primary = new R2dbcTransactionManager(unused);
+
+        new ApplicationContextRunner()
+                .withPropertyValues("reactive-lock.idempotency.paths=/payments")
+                .withBean(JoiningManagers.ForOperators.class)
+                .withBean("orders", R2dbcTransactionManager.class, () -> primary, bean -> bean.setPrimary(true))
+                .withBean("reports", R2dbcTransactionManager.class, () -> new R2dbcTransactionManager(unused))
+                .run(context -> {
+                    assertThat(context.getBean(R2dbcTransactionManager.class)).isSameAs(primary);
+                    assertThat(context.getBean(ReactiveTransactionManager.class))
+                            .isInstanceOf(JoiningManager.class);
+                });
     }
 
     @Test
