@@ -156,7 +156,7 @@ final class MySqlFences implements Fences {
     /** Only the procedure's own row confirms the commit. */
     @Override
     public Transaction.Form write(String resource, FencingToken token, @Nullable String operation) {
-        String what = fence.begin(resource, token, operation, Duration.ZERO).what();
+        String what = MySqlFence.whatOfWrite(resource, token, operation);
         return new Transaction.Form(
                 what,
                 transaction -> transaction

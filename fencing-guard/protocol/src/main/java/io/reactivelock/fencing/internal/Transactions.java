@@ -106,7 +106,10 @@ public final class Transactions<C> {
         return inAutoCommit(
                 what,
                 false,
-                link -> statements.apply(link).doFirst(link::forbidRepeat),
+                link -> {
+                    link.forbidRepeat();
+                    return statements.apply(link);
+                },
                 e -> dialect.ofUser(what, Stage.COMMIT, e));
     }
 

@@ -44,7 +44,7 @@ public class Lender<B extends Borrowed> {
      * @param connecting limits the wait for a connection, which then fails with a {@link NoConnectionException}
      */
     public Lender(Mono<B> request, ReplyTimeouts connecting) {
-        this.request = request.contextWrite(Lender::exempt);
+        this.request = request;
         this.connecting = connecting;
     }
 
@@ -119,7 +119,7 @@ public class Lender<B extends Borrowed> {
 
         private void ask() {
             if (state.get() == State.WAITING) {
-                request.subscribe(this::granted, this::failed, this::requireGrant, context);
+                request.subscribe(this::granted, this::failed, this::requireGrant, exempt(context));
             }
         }
 

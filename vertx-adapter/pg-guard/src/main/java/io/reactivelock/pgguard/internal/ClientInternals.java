@@ -88,20 +88,21 @@ public final class ClientInternals {
         return get.invoke(layer);
     }
 
-    /** Returns an object that stays the same for each borrower of one session, if the client shows it. */
-    static Optional<Object> session(SqlConnection connection) {
+    /** Returns an object that stays the same for each borrower of one session, or the connection if a wrapper hides it. */
+    static Object session(SqlConnection connection) {
         try {
-            return Optional.of(bare(connection));
+            return bare(connection);
         } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
-            return Optional.empty();
+            return connection;
         }
     }
 
-    /** Returns the handlers of a connection's channel, if the client shows them. */
-    static Optional<ChannelPipeline> pipeline(SqlConnection connection) {
+    /** Returns the handlers of the channel of a {@link #session}, if the client shows them. */
+    static Optional<ChannelPipeline> pipeline(Object session) {
         try {
-            Class<?> type = method(bare(connection).getClass(), "socket").getReturnType();
-            Object handlers = method(type, "channelHandlerContext").invoke(socket(connection));
+            Method socket = method(session.getClass(), "socket");
+            Object handlers =
+                    method(socket.getReturnType(), "channelHandlerContext").invoke(socket.invoke(session));
             return Optional.of(((ChannelHandlerContext) handlers).pipeline());
         } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
             return Optional.empty();
@@ -113,7 +114,8 @@ public final class ClientInternals {
      */
     static void closeSocket(SqlConnection connection) {
         try {
-            socket(connection).close();
+            Object bare = bare(connection);
+            ((NetSocket) method(bare.getClass(), "socket").invoke(bare)).close();
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
             LOG.log(
                     Level.WARNING,
@@ -133,11 +135,6 @@ public final class ClientInternals {
         } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
             action.run();
         }
-    }
-
-    private static NetSocket socket(SqlConnection connection) throws ReflectiveOperationException {
-        Object bare = bare(connection);
-        return (NetSocket) method(bare.getClass(), "socket").invoke(bare);
     }
 
     private static Object bare(SqlConnection connection) throws ReflectiveOperationException {

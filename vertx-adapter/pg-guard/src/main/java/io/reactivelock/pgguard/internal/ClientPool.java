@@ -28,9 +28,12 @@ public record ClientPool(Pool pool, boolean isMySql) implements SqlPool<SqlConne
     @Override
     public Mono<SqlSession<SqlConnection>> borrow() {
         // the pool throws if its Vertx is closed
-        return Mono.defer(() -> Futures.toMono(pool.getConnection()))
-                .map(connection ->
-                        (isMySql ? new ClientSession(this, connection) : new PgSession(this, connection)).listen());
+        return Mono.create(sink -> Futures.noted(pool.getConnection(), sink)
+                .onComplete(connection -> sink.success(borrowed(connection)), sink::error));
+    }
+
+    private ClientSession borrowed(SqlConnection connection) {
+        return (isMySql ? new ClientSession(this, connection) : new PgSession(this, connection)).listen();
     }
 
     @Override

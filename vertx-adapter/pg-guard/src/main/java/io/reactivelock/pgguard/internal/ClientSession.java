@@ -22,6 +22,7 @@ import reactor.util.context.Context;
 /** One connection of the Vert.x SQL client, which does not show the state of a transaction. */
 class ClientSession implements SqlSession<SqlConnection> {
     private final SqlConnection connection;
+    private final Object identity;
     private final ClientPool pool;
     private final Promise<Void> ended = Promise.promise();
     private volatile @Nullable Throwable closeReason;
@@ -30,6 +31,7 @@ class ClientSession implements SqlSession<SqlConnection> {
     ClientSession(ClientPool pool, SqlConnection connection) {
         this.pool = pool;
         this.connection = connection;
+        this.identity = ClientInternals.session(connection);
     }
 
     /** Takes over the handlers of a borrowed connection. */
@@ -43,18 +45,18 @@ class ClientSession implements SqlSession<SqlConnection> {
     /** Only the reply timeout cancels. That closes the connection, so that no other call gets the late reply. */
     @Override
     public Mono<Reply> send(Sql sql) {
-        return Mono.defer(() -> {
+        return Mono.create(sink -> {
             Future<RowSet<Row>> reply = sql.values().isEmpty() && !sql.isOfUser()
                     ? connection.query(sql.text()).execute()
                     : connection.preparedQuery(sql.text()).execute(Tuple.from(new ArrayList<Object>(sql.values())));
-            return Futures.toMono(reply)
+            sink.onCancel(() -> {
+                if (!reply.isComplete()) {
+                    sever();
+                }
+            });
+            Futures.noted(reply, sink)
                     .map(this::read)
-                    .onErrorMap(this::explained)
-                    .doOnCancel(() -> {
-                        if (!reply.isComplete()) {
-                            sever();
-                        }
-                    });
+                    .onComplete(read -> sink.success(read), e -> sink.error(explained(e)));
         });
     }
 
@@ -106,7 +108,7 @@ class ClientSession implements SqlSession<SqlConnection> {
 
     @Override
     public Object identity() {
-        return ClientInternals.session(connection).orElse(connection);
+        return identity;
     }
 
     @Override

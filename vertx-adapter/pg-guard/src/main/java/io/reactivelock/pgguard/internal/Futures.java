@@ -10,22 +10,26 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /** The border between the futures of the client and the protocol. */
 public final class Futures {
     private Futures() {}
 
     static <T> Mono<T> toMono(Future<T> future) {
-        return Mono.create(sink -> {
-            // the key comes first, because Vert.x 4 lacks this type
-            if (sink.contextView().hasKey(Futures.class) && future instanceof FutureInternal<T> ofClient) {
-                sink.contextView()
-                        .<AtomicReference<ContextInternal>>get(Futures.class)
-                        .compareAndSet(null, ofClient.context());
-            }
-            future.onComplete(value -> sink.success(value), sink::error);
-        });
+        return Mono.create(sink -> noted(future, sink).onComplete(value -> sink.success(value), sink::error));
+    }
+
+    /** Notes the event loop of a call's first future, for a caller without a context. */
+    static <T> Future<T> noted(Future<T> future, MonoSink<?> sink) {
+        ContextView context = sink.contextView();
+        // the key comes first, because Vert.x 4 lacks this type
+        if (context.hasKey(Futures.class) && future instanceof FutureInternal<T> ofClient) {
+            context.<AtomicReference<ContextInternal>>get(Futures.class).compareAndSet(null, ofClient.context());
+        }
+        return future;
     }
 
     /** Starts a call, and completes the future on the caller's context. Other threads get the client's event loop. */
@@ -41,7 +45,7 @@ public final class Futures {
     }
 
     private static <T> Future<T> start(Mono<T> call, Promise<T> result) {
-        call.singleOptional().subscribe(value -> result.complete(value.orElse(null)), result::fail);
+        call.subscribe(result::complete, result::fail, result::tryComplete);
         return result.future();
     }
 

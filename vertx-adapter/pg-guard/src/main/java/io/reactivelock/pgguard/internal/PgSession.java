@@ -22,7 +22,7 @@ final class PgSession extends ClientSession {
     PgSession(ClientPool pool, SqlConnection connection) {
         super(pool, connection);
         this.status =
-                ClientInternals.pipeline(connection).map(ReadyForQuery::of).orElse(null);
+                ClientInternals.pipeline(identity()).map(ReadyForQuery::of).orElse(null);
         if (connection instanceof PgConnection pg) {
             pg.noticeHandler(
                     notice -> add(new Reply.Notice(notice.getCode(), notice.getRoutine(), notice.getMessage())));

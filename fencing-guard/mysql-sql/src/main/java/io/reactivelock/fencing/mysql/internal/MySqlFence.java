@@ -47,6 +47,15 @@ public final class MySqlFence {
         return operation + " resource '" + excerpt(resource) + "' with token " + token.value();
     }
 
+    /** Validates the arguments of {@link #begin}, and returns its description. */
+    public static String whatOfWrite(String resource, FencingToken token, @Nullable String operation) {
+        if (operation == null) {
+            return what("write to", resource, token);
+        }
+        MySqlArguments.requireName("operation", operation);
+        return what("write of operation '" + excerpt(operation) + "' to", resource, token);
+    }
+
     /** Returns the call that advances a fence. Send it in auto-commit. It replies with {@link #COMMITTED}. */
     public FenceCall advance(String resource, FencingToken token) {
         String name = MySqlArguments.resource(resource, token);
@@ -80,12 +89,9 @@ public final class MySqlFence {
      * @param lease the time after which a later holder may end the idle transaction
      */
     public FenceCall begin(String resource, FencingToken token, @Nullable String operation, Duration lease) {
-        String id = operation == null ? "" : MySqlArguments.name("operation", operation);
+        String id = operation == null ? "" : MySqlArguments.hex(operation);
         return new FenceCall(
-                what(
-                        operation == null ? "write to" : "write of operation '" + excerpt(operation) + "' to",
-                        resource,
-                        token),
+                whatOfWrite(resource, token, operation),
                 "CALL fencing_guard_begin(UNHEX(?), ?, UNHEX(?), ?, ?, ?, UNHEX(?))",
                 0,
                 List.of(
