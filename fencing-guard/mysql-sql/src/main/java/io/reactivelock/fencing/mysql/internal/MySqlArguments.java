@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.postgresql.PostgresFence;
-import io.reactivelock.internal.Unicode;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Objects;
@@ -30,7 +29,10 @@ public final class MySqlArguments {
             throw new IllegalArgumentException(
                     what + " must have 1 to " + MAX_LENGTH + " characters, but had " + name.length());
         }
-        Unicode.require(what, name);
+        if (name.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+            // the drivers would send a question mark, so two names would be one
+            throw new IllegalArgumentException(what + " must be valid Unicode, but had an unpaired surrogate");
+        }
     }
 
     /** Returns a text as a parameter for {@code UNHEX(?)}. */
