@@ -8,8 +8,8 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>reactive-lock-blocking</artifactId>
-  <name>Reactive Lock: blocking support</name>
-  <description>Internal thread check and waiting of the adapters for blocking interfaces</description>
+  <name>Reactive Lock: blocking client</name>
+  <description>Locks for threads that may block</description>
 
   <properties>
     <module.name>io.reactivelock.blocking</module.name>
@@ -19,6 +19,10 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>

@@ -4,13 +4,17 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.fencing.FencingGuard;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import net.javacrumbs.shedlock.support.LockException;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -34,27 +38,34 @@ final class JobLeases {
     private static final long LONGEST_SLACK_NANOS = Duration.ofMillis(250).toNanos();
 
     private final LockClient locks;
+    private final BlockingLockClient blocking;
     private final Scheduler clock;
     private final Map<String, Long> minimumEnds = new ConcurrentHashMap<>();
 
     /** A lease, and the time from which its {@code lockAtLeastFor} counts. */
-    record Grant(Lease lease, long at) {}
+    record Grant(HeldLock held, long at) {}
 
     JobLeases(LockClient locks, Scheduler clock) {
         this.locks = locks;
+        this.blocking = BlockingLockClient.create(locks).uninterruptibleWaits();
         this.clock = clock;
     }
 
+    BlockingLockClient client(JobTerms terms, @Nullable FencingGuard guard) {
+        BlockingLockClient client = terms.interrupts() ? blocking : blocking.withoutInterruptOnLoss();
+        return guard == null ? client : client.guard(guard);
+    }
+
     /** Returns empty if the lock is held. */
-    Optional<Grant> take(LockRequest request, Duration minimum, long calledAt) {
+    Optional<Grant> take(BlockingLockClient client, LockRequest request, Duration minimum, long calledAt) {
         long slack = Math.min(LONGEST_SLACK_NANOS, minimum.toNanos() / 4);
         Long end = minimumEnds.get(request.name());
         boolean isEnding = end != null && slack > 0 && end - calledAt <= slack;
         long freeFrom = end != null && isEnding ? end : calledAt;
-        Optional<Lease> lease = tryThroughOutage(request, calledAt);
+        Optional<HeldLock> lease = tryThroughOutage(client, request, calledAt);
         while (lease.isEmpty() && isEnding && now() - freeFrom < slack + roundingNanos()) {
             pause(AFTER_MINIMUM);
-            lease = tryThroughOutage(request, calledAt);
+            lease = tryThroughOutage(client, request, calledAt);
         }
         // A minimum that counted from each grant would drift by the latency, until a run is skipped.
         long now = now();
@@ -62,12 +73,12 @@ final class JobLeases {
         return lease.map(granted -> new Grant(granted, now - age));
     }
 
-    private Optional<Lease> tryThroughOutage(LockRequest request, long calledAt) {
+    private Optional<HeldLock> tryThroughOutage(BlockingLockClient client, LockRequest request, long calledAt) {
         long patience = request.waitTime().toNanos() * REPLY_TIMEOUTS_PER_OUTAGE;
         LockBackendException unknown = null;
         while (true) {
             try {
-                Optional<Lease> lease = BlockingCalls.awaitUninterruptibly(locks.tryAcquire(request));
+                Optional<HeldLock> lease = client.tryAcquire(request);
                 if (lease.isPresent() || unknown == null) {
                     return lease;
                 }

@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import net.javacrumbs.shedlock.core.LockConfiguration;
-import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
@@ -75,10 +74,6 @@ record JobTerms(
 
     Duration leaseTime(LockConfiguration job) {
         return BlockingRequests.leaseTime(max(min(job.getLockAtMostFor(), maxLeaseTime), MIN_LEASE_TIME), store);
-    }
-
-    <T> Mono<T> limited(Mono<T> call) {
-        return call.timeout(template.waitTime(), clock);
     }
 
     long now() {

@@ -1,6 +1,7 @@
 package io.reactivelock.shedlock;
 
 import io.reactivelock.Lease;
+import io.reactivelock.blocking.HeldLock;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -18,7 +19,8 @@ import reactor.util.Loggers;
 
 /**
  * The lock of the previous provider during a rollout. The lease's maximum hold time follows the last confirmed
- * extension. The job therefore loses its lease when old instances can start, even if the old store hangs.
+ * extension. The job therefore loses its lease when old instances can start, even if the old store hangs. The old
+ * provider can use a fenced {@code DataSource}, but its table is not the job's data.
  */
 final class OldLock {
     private static final Logger LOG = Loggers.getLogger(ReactiveLockProvider.class);
@@ -63,7 +65,7 @@ final class OldLock {
     /** Returns null if the lock is held. Many providers count from the job's start, so "since" is that time. */
     static @Nullable OldLock take(
             LockProvider provider, LockConfiguration job, long since, Lease lease, JobTerms terms) {
-        Optional<SimpleLock> lock = provider.lock(job);
+        Optional<SimpleLock> lock = HeldLock.unfenced(() -> provider.lock(job));
         if (lock.isEmpty()) {
             return null;
         }
@@ -78,7 +80,10 @@ final class OldLock {
     private void inTurn(Runnable action) {
         turn.lock();
         try {
-            action.run();
+            HeldLock.unfenced(() -> {
+                action.run();
+                return true;
+            });
         } finally {
             turn.unlock();
         }
@@ -109,7 +114,7 @@ final class OldLock {
         turn.lock();
         try {
             long now = terms.now();
-            if (!extend(next.getLockAtMostFor(), next.getLockAtLeastFor())) {
+            if (!HeldLock.unfenced(() -> extend(next.getLockAtMostFor(), next.getLockAtLeastFor()))) {
                 return false;
             }
             times = next;

@@ -3,22 +3,18 @@ package io.reactivelock.shedlock;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
-import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
-import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.shedlock.JobLeases.Grant;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Mono;
 
 /**
  * A ShedLock provider that takes its locks from a {@link LockClient}. By default, the lock is renewed while the job
@@ -27,6 +23,8 @@ import reactor.core.publisher.Mono;
  * <p>ShedLock's interfaces block: {@link #lock}, {@link SimpleLock#extend} and {@link SimpleLock#unlock} wait for the
  * store. They throw {@link IllegalStateException} on an event loop, and work on virtual threads. An interrupt does not
  * end a wait, and stays set. A failure of the store is a {@link LockException}, never an empty result.
+ *
+ * <p>A job's lease belongs to its thread, so a fenced {@code DataSource} checks the job's writes.
  *
  * <p>A provider is immutable and thread-safe. Every setter returns a changed copy. The provider does not close its
  * client. A running job keeps its lock when the client closes.
@@ -126,7 +124,7 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
 
     /**
      * Advances a fence before each job, so that the guard rejects the late writes of earlier runs. The lock name is the
-     * resource. A job whose advance fails does not run.
+     * resource. A job whose advance fails does not run. A fenced {@code DataSource} does not need this.
      *
      * @param value the guard of the storage that the jobs write to
      * @return a changed copy
@@ -162,44 +160,23 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
         BlockingCalls.requireBlockingThread("ShedLock's lock()");
         long calledAt = terms.now();
         terms.check(configuration);
-        LockRequest request = terms.request(configuration);
-        Function<LockRequest, Optional<Grant>> take =
-                next -> leases.take(next, configuration.getLockAtLeastFor(), calledAt);
-        Optional<Grant> grant =
-                guard == null ? take.apply(request) : acquire(take, guard, GrantRetry.first(request, guard.options()));
-        return grant.flatMap(granted -> start(granted, configuration, calledAt));
-    }
-
-    /** Acquires again above the fence if the store of the locks has lost its token counter. (D4) */
-    private Optional<Grant> acquire(
-            Function<LockRequest, Optional<Grant>> take, FencingGuard fence, GrantRetry attempt) {
-        Optional<Grant> grant = take.apply(attempt.request());
-        if (grant.isEmpty()) {
-            return grant;
-        }
-        Lease lease = grant.get().lease();
-        try {
-            Mono<Void> advance = Mono.defer(() -> fence.advance(lease.name(), lease.token()));
-            RunningJob.await("advance the fence of", lease.name(), terms.limited(advance));
-            return grant;
-        } catch (LockException e) {
-            releaseAfter(e, lease);
-            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-            return attempt.failed(attempt.advanceFailed(cause), again -> acquire(take, fence, again), last -> {
-                throw e;
-            });
-        }
+        return leases.take(
+                        leases.client(terms, guard),
+                        terms.request(configuration),
+                        configuration.getLockAtLeastFor(),
+                        calledAt)
+                .flatMap(granted -> start(granted, configuration, calledAt));
     }
 
     /** Sets the minimum last, so that a job that does not start keeps no other instance from running it. */
     private Optional<SimpleLock> start(Grant grant, LockConfiguration configuration, long calledAt) {
-        Lease lease = grant.lease();
+        Lease lease = grant.held().lease();
         OldLock old = null;
         try {
             if (oldProvider != null) {
                 old = OldLock.take(oldProvider, configuration, calledAt, lease, terms);
                 if (old == null) {
-                    RunningJob.await("release", lease.name(), lease.release());
+                    release(grant);
                     return Optional.empty();
                 }
             }
@@ -213,9 +190,10 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
             if (!isHeld || !isStartable) {
                 throw new LockException("lock '" + lease.name() + "' was lost before its job started");
             }
-            return Optional.of(RunningJob.start(lease, old, terms, leases).newLock());
+            return Optional.of(
+                    RunningJob.start(grant.held(), old, terms, leases).newLock());
         } catch (RuntimeException | Error e) {
-            releaseAfter(e, lease);
+            undoAfter(e, () -> release(grant));
             if (old != null) {
                 undoAfter(e, old::unlock);
             }
@@ -223,8 +201,9 @@ public final class ReactiveLockProvider implements ExtensibleLockProvider {
         }
     }
 
-    private static void releaseAfter(Throwable failure, Lease lease) {
-        undoAfter(failure, () -> RunningJob.await("release", lease.name(), lease.release()));
+    private static void release(Grant grant) {
+        Lease lease = grant.held().detach();
+        RunningJob.await("release", lease.name(), lease.release());
     }
 
     private static void undoAfter(Throwable failure, Runnable undo) {

@@ -2,6 +2,7 @@ package io.reactivelock.shedlock;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -21,7 +22,7 @@ import reactor.util.Loggers;
 
 /**
  * One run of a job, from {@code lock} to {@code unlock}. It has one lease throughout, so {@code extend} leaves no gap
- * and keeps the token. Its monitor orders the interrupt and the end of the run, and is never held during a wait.
+ * and keeps the token.
  */
 final class RunningJob {
     private static final Logger LOG = Loggers.getLogger(ReactiveLockProvider.class);
@@ -33,25 +34,23 @@ final class RunningJob {
     private final @Nullable OldLock old;
     private final JobTerms terms;
     private final JobLeases leases;
-    private final Thread thread = Thread.currentThread();
+    private final HeldLock held;
+    private volatile boolean ended;
 
-    // Guarded by this
-    private boolean ended;
-    private boolean interrupted;
-
-    private RunningJob(Lease lease, @Nullable OldLock old, JobTerms terms, JobLeases leases) {
-        this.lease = lease;
+    private RunningJob(HeldLock held, @Nullable OldLock old, JobTerms terms, JobLeases leases) {
+        this.held = held;
+        this.lease = held.lease();
         this.old = old;
         this.terms = terms;
         this.leases = leases;
     }
 
-    static RunningJob start(Lease lease, @Nullable OldLock old, JobTerms terms, JobLeases leases) {
-        RunningJob job = new RunningJob(lease, old, terms, leases);
+    static RunningJob start(HeldLock held, @Nullable OldLock old, JobTerms terms, JobLeases leases) {
+        RunningJob job = new RunningJob(held, old, terms, leases);
         List<RunningJob> jobs = jobsOfThisThread();
         jobs.add(job);
         store(jobs);
-        lease.lost().subscribe(job::onLoss);
+        job.lease.lost().subscribe(job::onLoss);
         return job;
     }
 
@@ -77,7 +76,7 @@ final class RunningJob {
         for (WeakReference<RunningJob> known :
                 Objects.requireNonNullElse(JOBS.get(), List.<WeakReference<RunningJob>>of())) {
             RunningJob job = known.get();
-            if (job != null && !job.hasEnded()) {
+            if (job != null && !job.ended) {
                 jobs.add(job);
             }
         }
@@ -106,36 +105,14 @@ final class RunningJob {
     }
 
     private void onLoss(LeaseLoss loss) {
-        synchronized (this) {
-            if (terms.interrupts() && !ended) {
-                interrupted = true;
-                thread.interrupt();
-            }
-        }
         LOG.warn("Lock '" + loss.name() + "' was lost before its job ended (" + loss.reason()
                 + (loss.cause() == null ? "" : ", after " + loss.cause()) + "); another instance can start the job");
     }
 
-    private synchronized boolean hasEnded() {
-        return ended;
-    }
-
-    private synchronized boolean wasInterrupted() {
-        return interrupted;
-    }
-
-    /** Takes back this job's interrupt, but not that of an enclosing job. */
     private void leaveThread() {
-        synchronized (this) {
-            ended = true;
-        }
-        if (Thread.currentThread() == thread) {
-            List<RunningJob> enclosing = jobsOfThisThread();
-            store(enclosing);
-            if (wasInterrupted() && Thread.interrupted() && enclosing.stream().anyMatch(RunningJob::wasInterrupted)) {
-                thread.interrupt();
-            }
-        }
+        ended = true;
+        held.detach();
+        store(jobsOfThisThread());
     }
 
     private boolean extend(LockConfiguration next) {

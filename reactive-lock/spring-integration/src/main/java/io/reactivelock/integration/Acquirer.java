@@ -2,12 +2,18 @@ package io.reactivelock.integration;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
+import io.reactivelock.LockException;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.BlockingRequests;
+import io.reactivelock.blocking.internal.Wait;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuard;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.integration.support.locks.DistributedLock;
@@ -26,6 +32,7 @@ final class Acquirer {
 
     private final LockClient locks;
     private final LockRequest template;
+    private final BlockingLockClient unguarded;
     private final @Nullable FencingGuard guard;
     private final @Nullable RenewableLockRegistry<? extends DistributedLock> old;
     private volatile boolean renewing;
@@ -37,6 +44,7 @@ final class Acquirer {
             @Nullable RenewableLockRegistry<? extends DistributedLock> old) {
         this.locks = locks;
         this.template = template;
+        this.unguarded = BlockingLockClient.create(locks).withoutInterruptOnLoss();
         this.guard = guard;
         this.old = old;
         renewing = template.renewalInterval().isPresent();
@@ -100,7 +108,7 @@ final class Acquirer {
             return lease(request, wait).map(lease -> hold(lease, null, request, ttl));
         }
         OldLock oldLock = OldLock.start(old, key, request, ttl, wait);
-        Optional<Lease> lease = Optional.empty();
+        Optional<HeldLock> lease = Optional.empty();
         try {
             if (!oldLock.awaitTaken()) {
                 return Optional.empty();
@@ -117,16 +125,31 @@ final class Acquirer {
         return lease.map(granted -> hold(granted, oldLock, request, ttl));
     }
 
-    private Optional<Lease> lease(LockRequest request, Wait wait) throws InterruptedException {
-        return new LeaseSearch(locks, guard, wait).find(request);
+    /** Only a registry with a guard fences: its keys often name messages or roles, which need no row of a fence. */
+    private Optional<HeldLock> lease(LockRequest request, Wait wait) throws InterruptedException {
+        BlockingLockClient client = guard == null ? unguarded.unfenced() : unguarded.guard(guard);
+        try {
+            return (wait.interruptible() ? client : client.uninterruptibleWaits())
+                    .tryAcquire(request, wait.remaining());
+        } catch (CancellationException e) {
+            if (e.getCause() instanceof InterruptedException interrupt) {
+                Thread.interrupted();
+                throw interrupt;
+            }
+            throw e;
+        } catch (LockException | FencingException e) {
+            throw new CannotAcquireLockException(
+                    "could not acquire lock '" + request.name() + "': " + e.getMessage(), e);
+        }
     }
 
-    private Hold hold(Lease lease, @Nullable OldLock oldLock, LockRequest request, Duration ttl) {
+    private Hold hold(HeldLock held, @Nullable OldLock oldLock, LockRequest request, Duration ttl) {
+        Lease lease = held.lease();
         if (oldLock != null) {
             oldLock.renewOnlyDuring(lease);
         }
         Scheduler clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
-        Hold hold = new Hold(lease, oldLock, request, renewing, clock);
+        Hold hold = new Hold(held, oldLock, request, renewing, clock);
         if (!hold.start(ttl)) {
             hold.abandon();
             throw new CannotAcquireLockException("lock '" + lease.name() + "' was lost before the thread received it");

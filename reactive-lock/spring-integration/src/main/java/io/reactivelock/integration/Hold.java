@@ -3,7 +3,9 @@ package io.reactivelock.integration;
 import io.reactivelock.Lease;
 import io.reactivelock.LockException;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.Wait;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +23,7 @@ import reactor.core.scheduler.Scheduler;
 final class Hold {
     private static final Duration BETWEEN_LOOKS_AT_THE_THREAD = Duration.ofSeconds(1);
 
+    private final HeldLock held;
     private final Lease lease;
     private final @Nullable OldLock oldLock;
     private final LockRequest request;
@@ -33,8 +36,9 @@ final class Hold {
     private Duration ttl = Duration.ZERO;
 
     /** @param renewing whether the hold lasts until {@code unlock}, or else ends after its time to live */
-    Hold(Lease lease, @Nullable OldLock oldLock, LockRequest request, boolean renewing, Scheduler clock) {
-        this.lease = lease;
+    Hold(HeldLock held, @Nullable OldLock oldLock, LockRequest request, boolean renewing, Scheduler clock) {
+        this.held = held;
+        this.lease = held.lease();
         this.oldLock = oldLock;
         this.request = request;
         this.renewing = renewing;
@@ -119,6 +123,7 @@ final class Hold {
     /** Releases the lease and then the old lock, whichever fails. A loss outranks a failed release. */
     void release() {
         watch.dispose();
+        held.detach();
         boolean kept = isValid();
         RuntimeException failure = null;
         try {
@@ -161,7 +166,7 @@ final class Hold {
 
     /** Releases both locks without waiting. */
     void abandon() {
-        BlockingCalls.releaseInBackground(lease);
+        BlockingCalls.releaseInBackground(held.detach());
         if (oldLock != null) {
             oldLock.abandon();
         }

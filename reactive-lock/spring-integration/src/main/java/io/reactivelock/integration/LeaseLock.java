@@ -2,6 +2,7 @@ package io.reactivelock.integration;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.Wait;
 import io.reactivelock.integration.KeyStates.State;
 import java.time.Duration;
 import java.util.Optional;

@@ -83,7 +83,8 @@ public final class LeaseLockRegistry
 
     /**
      * Advances a guard's fence at each grant, before the thread gets the lock. The resource is the lock name. A
-     * rejected advance is retried with a higher token, as in {@link FencingGuard#withLock}.
+     * rejected advance is retried with a higher token, as in {@link FencingGuard#withLock}. A fenced {@code DataSource}
+     * checks the writes under these locks, and ignores a registry without a guard.
      *
      * @param guard the guard of the data that the locks protect
      * @return a new registry, which shares no holds with this one

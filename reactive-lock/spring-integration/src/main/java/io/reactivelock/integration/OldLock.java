@@ -3,6 +3,7 @@ package io.reactivelock.integration;
 import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.Wait;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-/** Waiting that the adapters for blocking interfaces share. This package is not API: it changes without notice. */
+/** The waits and the leases of threads that block. This package is not API: it changes without notice. */
 @NullMarked
 package io.reactivelock.blocking.internal;
 

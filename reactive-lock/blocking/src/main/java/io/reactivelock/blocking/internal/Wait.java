@@ -1,6 +1,5 @@
-package io.reactivelock.integration;
+package io.reactivelock.blocking.internal;
 
-import io.reactivelock.blocking.internal.BlockingCalls;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -10,23 +9,23 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** The deadline of one call to a lock, and its reaction to an interrupt. All steps of the call share them. */
-record Wait(long deadline, boolean interruptible) {
+public record Wait(long deadline, boolean interruptible) {
     /** A century, which leaves room for arithmetic in nanoseconds. */
-    static final Duration ENDLESS = Duration.ofDays(36_500);
+    public static final Duration ENDLESS = Duration.ofDays(36_500);
 
-    static Wait of(Duration time, boolean interruptible) {
+    public static Wait of(Duration time, boolean interruptible) {
         long nanos = Math.min(Math.max(0, TimeUnit.NANOSECONDS.convert(time)), ENDLESS.toNanos());
         return new Wait(nanos() + nanos, interruptible);
     }
 
     /** A step that waits. */
     @FunctionalInterface
-    interface Call {
+    public interface Call {
         boolean within(Wait wait) throws InterruptedException;
     }
 
     /** Runs a call whose waits only keep an interrupt for later. */
-    static boolean uninterruptibly(Duration time, Call call) {
+    public static boolean uninterruptibly(Duration time, Call call) {
         try {
             return call.within(of(time, false));
         } catch (InterruptedException e) {
@@ -35,20 +34,20 @@ record Wait(long deadline, boolean interruptible) {
     }
 
     /** Reads the monotonic clock. */
-    static long nanos() {
+    public static long nanos() {
         return Schedulers.immediate().now(TimeUnit.NANOSECONDS);
     }
 
-    Duration remaining() {
+    public Duration remaining() {
         return Duration.ofNanos(Math.max(0, deadline - nanos()));
     }
 
-    boolean isOver() {
+    public boolean isOver() {
         return remaining().isZero();
     }
 
     /** A wait that ignores interrupts is either zero or endless, as in {@link Lock}. */
-    boolean enter(Semaphore gate) throws InterruptedException {
+    public boolean enter(Semaphore gate) throws InterruptedException {
         if (interruptible) {
             return gate.tryAcquire(remaining().toNanos(), TimeUnit.NANOSECONDS);
         }
@@ -59,7 +58,7 @@ record Wait(long deadline, boolean interruptible) {
         return true;
     }
 
-    <T> Optional<T> await(Mono<T> call) throws InterruptedException {
+    public <T> Optional<T> await(Mono<T> call) throws InterruptedException {
         return interruptible ? BlockingCalls.await(call) : BlockingCalls.awaitUninterruptibly(call);
     }
 }

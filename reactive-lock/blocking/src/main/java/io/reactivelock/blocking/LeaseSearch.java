@@ -1,31 +1,26 @@
-package io.reactivelock.integration;
+package io.reactivelock.blocking;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
-import io.reactivelock.LockException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
-import io.reactivelock.fencing.FencingException;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.blocking.internal.Wait;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.springframework.dao.CannotAcquireLockException;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.retry.Retry;
 
-/**
- * One thread's wait for a lease, and the advance of its fence.
- *
- * <p>The caller's time cannot be the request's wait time, which also limits the replies to the attempt and to the
- * release: {@code tryLock} for a millisecond would fail on a free lock. So a single try comes first, then a wait in the
- * queue, which also outlasts a transient failure. Another try follows the deadline, because only the store can tell a
- * held lock from its own failure.
- */
+/** One thread's wait for a lease, and the advance of its fence. */
 final class LeaseSearch {
     private static final Duration LONGEST_WAIT_TIME = Duration.ofDays(365);
     private static final Duration LONGEST_ROUND = LONGEST_WAIT_TIME.minusDays(1);
@@ -36,27 +31,29 @@ final class LeaseSearch {
     private final @Nullable FencingGuard guard;
     private final Wait wait;
 
+    /** A way to ask for a lease. */
+    @FunctionalInterface
+    interface Attempt {
+        Optional<Lease> run(LeaseSearch search, LockRequest request) throws InterruptedException;
+    }
+
     LeaseSearch(LockClient locks, @Nullable FencingGuard guard, Wait wait) {
         this.locks = locks;
         this.guard = guard;
         this.wait = wait;
     }
 
-    Optional<Lease> find(LockRequest request) throws InterruptedException {
-        try {
-            return guard == null ? acquire(request) : acquireAndAdvance(guard, request);
-        } catch (LockException | FencingException e) {
-            throw new CannotAcquireLockException("could not acquire lock '" + request.name() + "'", e);
+    /** Acquires again above the fence if the store of the locks has lost its token counter. (D4) */
+    Optional<Lease> find(LockRequest request, Attempt attempt) throws InterruptedException {
+        if (guard == null) {
+            return attempt.run(this, request);
         }
-    }
-
-    private Optional<Lease> acquireAndAdvance(FencingGuard fence, LockRequest request) throws InterruptedException {
-        GrantRetry grant = GrantRetry.first(request, fence.options());
+        GrantRetry grant = GrantRetry.first(request, guard.options());
         while (true) {
-            Optional<Lease> lease = acquire(grant.request());
+            Optional<Lease> lease = attempt.run(this, grant.request());
             try {
-                if (lease.isPresent() && !lease.get().hasAdvanced(fence.fence())) {
-                    advance(fence, lease.get(), request.waitTime());
+                if (lease.isPresent() && !lease.get().hasAdvanced(guard.fence())) {
+                    advance(guard, lease.get(), request.waitTime());
                 }
                 return lease;
             } catch (StaleTokenException stale) {
@@ -71,19 +68,17 @@ final class LeaseSearch {
         boolean advanced = false;
         try {
             wait.await(fence.advance(lease.name(), lease.token())
-                    .timeout(limit, noReply("the guard", lease, limit))
+                    .timeout(limit, locks.options().scheduler().orElseGet(Schedulers::parallel))
                     .retryWhen(Retry.backoff(Long.MAX_VALUE, SHORTEST_PAUSE)
                             .maxBackoff(LONGEST_PAUSE)
                             .filter(e -> e instanceof FencingGuardException failure
                                     && failure.isTransient()
                                     && lease.isValid()
                                     && !wait.isOver()))
+                    .onErrorMap(TimeoutException.class, e -> noReply(lease, limit, e))
                     // The next try would find this lease still in its way.
                     .onErrorResume(
-                            StaleTokenException.class,
-                            stale -> lease.release()
-                                    .timeout(limit, noReply("the store", lease, limit))
-                                    .then(Mono.error(stale))));
+                            StaleTokenException.class, stale -> lease.release().then(Mono.error(stale))));
             advanced = true;
         } finally {
             if (!advanced) {
@@ -92,12 +87,24 @@ final class LeaseSearch {
         }
     }
 
-    private static <T> Mono<T> noReply(String silent, Lease lease, Duration limit) {
-        return Mono.error(() -> new CannotAcquireLockException("could not acquire lock '" + lease.name() + "': "
-                + silent + " did not reply within " + limit.toMillis() + " ms"));
+    private static FencingGuardException noReply(Lease lease, Duration limit, Throwable timeout) {
+        String message =
+                "advance of lock '" + lease.name() + "': the guard did not reply within " + limit.toMillis() + " ms";
+        return new FencingGuardException(Kind.TRANSIENT, message, timeout);
     }
 
-    private Optional<Lease> acquire(LockRequest request) throws InterruptedException {
+    /** Waits for the request's wait time. The thread's leases let the client reject a wait for one of them. */
+    Optional<Lease> inQueue(LockRequest request) throws InterruptedException {
+        return receive(locks.acquire(request).contextWrite(ThreadLeases.context()), null);
+    }
+
+    /**
+     * Waits until the caller's deadline. That time cannot be the request's wait time, which also limits the replies to
+     * the attempt and to the release: a wait of a millisecond would fail on a free lock. So a single try comes first,
+     * then a wait in the queue, which also outlasts a transient failure. Another try follows the deadline, because only
+     * the store can tell a held lock from its own failure.
+     */
+    Optional<Lease> untilDeadline(LockRequest request) throws InterruptedException {
         while (true) {
             try {
                 Optional<Lease> tried = receive(locks.tryAcquire(request), null);

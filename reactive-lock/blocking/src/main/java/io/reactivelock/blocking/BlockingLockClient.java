@@ -1,0 +1,300 @@
+package io.reactivelock.blocking;
+
+import io.reactivelock.CheckReturnValue;
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.Wait;
+import io.reactivelock.fencing.FencingGuard;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locks for threads that may block. The work runs on the caller's thread, and a wait pins no virtual thread.
+ *
+ * <pre>{@code
+ * BlockingLockClient blocking = BlockingLockClient.create(locks);
+ *
+ * long token = blocking.withLock(LockRequest.of("order:42"), lease -> lease.token().value());
+ * }</pre>
+ *
+ * <p>A lost lease interrupts the thread. A fenced {@code DataSource} cancels the running statement instead, lets a
+ * running commit finish, and refuses further statements. The end of the lock takes the interrupt back. Because work can
+ * ignore all this, each request has {@link LockRequest#uncancellableWork()}.
+ *
+ * <p>Methods throw the errors that {@link LockClient} signals, and {@link IllegalStateException} on an event loop. An
+ * interrupt ends a wait with {@link CancellationException}, stays set, and leaves no lock behind.
+ *
+ * <p>A client is thread-safe, and every setter returns a changed copy. Keep one client and its copies for the whole
+ * application: after a fence has rejected a valid lease, they ask for a higher token. It never closes its {@link
+ * LockClient}.
+ */
+public final class BlockingLockClient {
+    private final LockClient locks;
+
+    /** The fences that have rejected a valid lease, until the next grant of their lock. */
+    private final Map<String, Long> fences;
+
+    private final @Nullable FencingGuard guard;
+    private final Predicate<Object> isFencedBy;
+    private final boolean interruptsOnLoss;
+    private final boolean isInterruptible;
+
+    private BlockingLockClient(
+            LockClient locks,
+            Map<String, Long> fences,
+            @Nullable FencingGuard guard,
+            Predicate<Object> isFencedBy,
+            boolean interruptsOnLoss,
+            boolean isInterruptible) {
+        this.locks = locks;
+        this.fences = fences;
+        this.guard = guard;
+        this.isFencedBy = isFencedBy;
+        this.interruptsOnLoss = interruptsOnLoss;
+        this.isInterruptible = isInterruptible;
+    }
+
+    /**
+     * Work under a lock.
+     *
+     * @param <T> the type of the result
+     * @param <E> the type of its checked exception
+     */
+    @FunctionalInterface
+    public interface Work<T extends @Nullable Object, E extends Throwable> {
+        /**
+         * Runs the work.
+         *
+         * @param lease the lease of the lock
+         * @return the result
+         * @throws E if the work fails
+         */
+        T run(Lease lease) throws E;
+    }
+
+    /**
+     * Work under a lock, without a result.
+     *
+     * @param <E> the type of its checked exception
+     */
+    @FunctionalInterface
+    public interface Action<E extends Throwable> {
+        /**
+         * Runs the work.
+         *
+         * @param lease the lease of the lock
+         * @throws E if the work fails
+         */
+        void run(Lease lease) throws E;
+    }
+
+    /**
+     * Creates a client with the defaults.
+     *
+     * @param locks the client that acquires the locks
+     * @return the blocking client
+     */
+    public static BlockingLockClient create(LockClient locks) {
+        return new BlockingLockClient(
+                Objects.requireNonNull(locks, "locks"), new ConcurrentHashMap<>(), null, any -> true, true, true);
+    }
+
+    /**
+     * Advances a guard's fence after each grant, as {@link FencingGuard#withLock} does. A fenced {@code DataSource}
+     * does not need this: it advances on the application's own connection.
+     *
+     * @param value the guard of the storage that the work writes to
+     * @return a changed copy
+     */
+    @CheckReturnValue
+    public BlockingLockClient guard(FencingGuard value) {
+        Objects.requireNonNull(value, "guard");
+        return new BlockingLockClient(locks, fences, value, isFencedBy, interruptsOnLoss, isInterruptible);
+    }
+
+    /**
+     * Lets a fenced {@code DataSource} ignore the leases, for locks that protect no data in it. It always ignores the
+     * permits that this client acquires, because their holders write side by side.
+     *
+     * @return a changed copy
+     */
+    @CheckReturnValue
+    public BlockingLockClient unfenced() {
+        return new BlockingLockClient(locks, fences, guard, any -> false, interruptsOnLoss, isInterruptible);
+    }
+
+    /**
+     * Lets only the {@code DataSource} of one guard check the leases. By default, each fenced one does.
+     *
+     * @param value the guard of the database that the locks protect
+     * @return a changed copy
+     */
+    @CheckReturnValue
+    public BlockingLockClient fencedOnlyBy(FencingGuard value) {
+        return new BlockingLockClient(locks, fences, guard, value.fence()::equals, interruptsOnLoss, isInterruptible);
+    }
+
+    /**
+     * Sends no interrupt at a loss, for work that an interrupt would harm, as by closing a shared file channel.
+     *
+     * @return a changed copy
+     */
+    @CheckReturnValue
+    public BlockingLockClient withoutInterruptOnLoss() {
+        return new BlockingLockClient(locks, fences, guard, isFencedBy, false, isInterruptible);
+    }
+
+    /**
+     * Lets a wait for a lock go on after an interrupt, which stays set.
+     *
+     * @return a changed copy
+     */
+    @CheckReturnValue
+    public BlockingLockClient uninterruptibleWaits() {
+        return new BlockingLockClient(locks, fences, guard, isFencedBy, interruptsOnLoss, false);
+    }
+
+    /**
+     * Acquires a lock, runs the work and releases the lock.
+     *
+     * <p>A lost lease ends in {@link LeaseLostException}, with the work's error as a suppressed one. There are two
+     * exceptions. A commit with an unknown outcome ends in its {@code FencingGuardException}. Work that returns after a
+     * fenced commit keeps its result, if the loss has stopped none of its steps. Without a loss, an error of a fenced
+     * {@code DataSource} arrives as the guard's own exception, whichever framework has wrapped it.
+     *
+     * @param request the lock name and its options
+     * @param work the work to run while the lock is held
+     * @param <T> the type of the result
+     * @param <E> the type of the work's checked exception
+     * @return the work's result
+     * @throws E if the work fails
+     */
+    public <T extends @Nullable Object, E extends Throwable> T withLock(LockRequest request, Work<T, E> work) throws E {
+        Objects.requireNonNull(work, "work");
+        return acquire(request).run(work, true);
+    }
+
+    /**
+     * Runs work without a result, like {@link #withLock}.
+     *
+     * @param request the lock name and its options
+     * @param work the work to run while the lock is held
+     * @param <E> the type of the work's checked exception
+     * @throws E if the work fails
+     */
+    public <E extends Throwable> void runWithLock(LockRequest request, Action<E> work) throws E {
+        Objects.requireNonNull(work, "work");
+        this.<Boolean, E>withLock(request, lease -> {
+            work.run(lease);
+            return true;
+        });
+    }
+
+    /**
+     * Runs the work like {@link #withLock}, but only if the lock is free.
+     *
+     * @param request the lock name and its options
+     * @param work the work to run while the lock is held
+     * @param <T> the type of the result
+     * @param <E> the type of the work's checked exception
+     * @return the work's result, or empty if the lock is held or the result is null
+     * @throws E if the work fails
+     */
+    public <T, E extends Throwable> Optional<T> tryWithLock(LockRequest request, Work<@Nullable T, E> work) throws E {
+        Objects.requireNonNull(work, "work");
+        Optional<HeldLock> held = tryAcquire(request);
+        return held.isEmpty()
+                ? Optional.empty()
+                : Optional.ofNullable(held.get().run(work, true));
+    }
+
+    /**
+     * Runs the work like {@link #withLock}, under a lease that other code has acquired and will release, such as a
+     * leader's. The {@link #guard} is not called. Use {@link #unfenced()} for a lease of permits.
+     *
+     * @param lease the lease
+     * @param work the work to run while the lease is valid
+     * @param <T> the type of the result
+     * @param <E> the type of the work's checked exception
+     * @return the work's result
+     * @throws E if the work fails
+     */
+    public <T extends @Nullable Object, E extends Throwable> T withLease(Lease lease, Work<T, E> work) throws E {
+        Objects.requireNonNull(work, "work");
+        BlockingCalls.requireBlockingThread("BlockingLockClient");
+        return bind(Objects.requireNonNull(lease, "lease"), isFencedBy).run(work, false);
+    }
+
+    /**
+     * Acquires a lock, waiting up to the request's wait time.
+     *
+     * @param request the lock name and its options
+     * @return the lock, which the caller must close
+     * @throws IllegalStateException if this thread holds the lock already, because it would wait for itself
+     */
+    @CheckReturnValue
+    public HeldLock acquire(LockRequest request) {
+        return find(request, request.waitTime(), LeaseSearch::inQueue).orElseThrow();
+    }
+
+    /**
+     * Tries once to acquire a lock, without waiting for its holder.
+     *
+     * @param request the lock name and its options
+     * @return the lock, which the caller must close, or empty if it is held, also by this thread
+     */
+    @CheckReturnValue
+    public Optional<HeldLock> tryAcquire(LockRequest request) {
+        return tryAcquire(request, Duration.ZERO);
+    }
+
+    /**
+     * Acquires a lock unless it stays held for a time. The request's wait time only limits each reply of the store.
+     *
+     * @param request the lock name and its options
+     * @param wait the longest wait for the holder; zero or less for a single try
+     * @return the lock, which the caller must close, or empty if the store has reported it as held after that time
+     */
+    @CheckReturnValue
+    public Optional<HeldLock> tryAcquire(LockRequest request, Duration wait) {
+        return find(request, Objects.requireNonNull(wait, "wait"), LeaseSearch::untilDeadline);
+    }
+
+    private Optional<HeldLock> find(LockRequest request, Duration wait, LeaseSearch.Attempt attempt) {
+        BlockingCalls.requireBlockingThread("BlockingLockClient");
+        long fence = fences.getOrDefault(request.name(), 0L);
+        LockRequest blocking = request.uncancellableWork().tokenAbove(Math.max(fence, request.tokenAbove()));
+        boolean isExclusive = request.permits().isEmpty();
+        Optional<Lease> lease;
+        try {
+            lease = new LeaseSearch(locks, isExclusive ? guard : null, Wait.of(wait, isInterruptible))
+                    .find(blocking, attempt);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            CancellationException cancelled =
+                    new CancellationException("interrupted while waiting for lock '" + request.name() + "'");
+            cancelled.initCause(e);
+            throw cancelled;
+        }
+        if (lease.isPresent() && isExclusive) {
+            fences.remove(request.name(), fence);
+        }
+        return lease.map(granted -> bind(granted, isExclusive ? isFencedBy : any -> false));
+    }
+
+    private HeldLock bind(Lease lease, Predicate<Object> fenced) {
+        String name = lease.name();
+        return new HeldLock(
+                BoundLease.of(lease, fenced, interruptsOnLoss, highest -> fences.merge(name, highest, Math::max)));
+    }
+}

@@ -1,0 +1,212 @@
+package io.reactivelock.blocking;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardException;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * A lease that belongs to the thread that acquired it, for try-with-resources. A fenced {@code DataSource} checks that
+ * thread's statements until {@link #close}. {@link BlockingLockClient} describes the effect of a loss. Thread-safe.
+ */
+public final class HeldLock implements AutoCloseable {
+    private static final Logger LOG = Loggers.getLogger(BlockingLockClient.class);
+
+    /** Ends the search in a chain of causes that has a cycle. */
+    private static final int MOST_CAUSES = 32;
+
+    private final BoundLease bound;
+
+    HeldLock(BoundLease bound) {
+        this.bound = bound;
+    }
+
+    /**
+     * Work that no fence checks.
+     *
+     * @param <T> the type of the result
+     * @param <E> the type of its checked exception
+     */
+    @FunctionalInterface
+    public interface Unfenced<T extends @Nullable Object, E extends Throwable> {
+        /**
+         * Runs the work.
+         *
+         * @return the result
+         * @throws E if the work fails
+         */
+        T run() throws E;
+    }
+
+    /** {@return the innermost lease of the current thread, also after its loss} */
+    public static Optional<Lease> current() {
+        return Lease.current(ThreadLeases.context());
+    }
+
+    /**
+     * Finds a lease of the current thread, also after its loss.
+     *
+     * @param name the lock name
+     * @return the lease, or empty if the thread does not hold that lock
+     */
+    public static Optional<Lease> current(String name) {
+        return Lease.current(ThreadLeases.context(), Objects.requireNonNull(name, "name"));
+    }
+
+    /**
+     * Returns an executor whose tasks run under the leases of the thread that submits them. Their statements are
+     * fenced, and are refused after the end of a lease. Wait for the tasks before you leave the lock.
+     *
+     * @param executor the executor that runs the tasks
+     * @return an executor that can be shared
+     */
+    public static Executor propagating(Executor executor) {
+        Objects.requireNonNull(executor, "executor");
+        return task -> executor.execute(carrying(task));
+    }
+
+    /**
+     * Gives one task the leases of the current thread, as {@link #propagating} does. Fits Spring's {@code
+     * TaskDecorator}.
+     *
+     * @param task the task
+     * @return a task for any thread
+     */
+    public static Runnable carrying(Runnable task) {
+        return ThreadLeases.propagating(Objects.requireNonNull(task, "task"));
+    }
+
+    /**
+     * Runs work whose statements ignore the thread's leases, such as the record of a failure. A loss does not interrupt
+     * it. A statement in a transaction that is fenced already stays fenced, so the work needs its own transaction.
+     *
+     * @param work the work
+     * @param <T> the type of the result
+     * @param <E> the type of the work's checked exception
+     * @return the work's result
+     * @throws E if the work fails
+     */
+    public static <T extends @Nullable Object, E extends Throwable> T unfenced(Unfenced<T, E> work) throws E {
+        return ThreadLeases.<T, E>unfenced(work::run);
+    }
+
+    /** {@return the lease, with its fencing token} */
+    public Lease lease() {
+        return bound.lease();
+    }
+
+    /**
+     * Takes the lease from its thread without releasing it. No interrupt follows, and {@link #close} does nothing.
+     *
+     * @return the lease, which the caller must release
+     */
+    public Lease detach() {
+        bound.end();
+        return lease();
+    }
+
+    /**
+     * Releases the lock, and waits for the store up to the request's wait time. A failed release is only logged, and
+     * the lock then expires. Further calls do nothing.
+     *
+     * @throws LeaseLostException if the lease was lost, unless the work has committed a fenced write and the loss has
+     *     stopped none of its steps
+     * @throws FencingGuardException in place of that exception, if the outcome of a commit is unknown
+     * @throws IllegalStateException on an event loop; the lock is then released in the background
+     */
+    @Override
+    public void close() {
+        if (bound.end()) {
+            try {
+                BlockingCalls.requireBlockingThread("HeldLock.close()");
+                failIfLost();
+            } finally {
+                release();
+            }
+        }
+    }
+
+    /** Runs the work unless the lease is lost, and ends it. */
+    <T extends @Nullable Object, E extends Throwable> T run(BlockingLockClient.Work<T, E> work, boolean releases)
+            throws E {
+        try {
+            failIfLost();
+            T result;
+            try {
+                result = work.run(lease());
+            } catch (Throwable error) {
+                bound.end();
+                RuntimeException explained = error instanceof Error ? null : explain(error);
+                if (explained != null) {
+                    throw explained;
+                }
+                throw error;
+            }
+            bound.end();
+            failIfLost();
+            return result;
+        } finally {
+            bound.end();
+            if (releases) {
+                release();
+            }
+        }
+    }
+
+    private void failIfLost() {
+        RuntimeException loss = bound.isSafelyDone() ? null : bound.loss();
+        if (loss != null) {
+            throw loss;
+        }
+    }
+
+    /** Returns the reason behind the work's error, or null if that error is the work's own. */
+    private @Nullable RuntimeException explain(Throwable error) {
+        FencingException ofGuard = ofGuard(error);
+        if (ofGuard instanceof FencingGuardException failure && failure.isOutcomeUnknown()) {
+            return failure;
+        }
+        RuntimeException loss = bound.loss();
+        if (loss == null) {
+            return ofGuard;
+        }
+        loss.addSuppressed(error);
+        return loss;
+    }
+
+    /** A JDBC method can only throw an {@code SQLException}, which frameworks wrap again. */
+    private static @Nullable FencingException ofGuard(Throwable error) {
+        Throwable link = error;
+        for (int depth = 0; link != null && depth < MOST_CAUSES; depth++, link = link.getCause()) {
+            if (link instanceof FencingGuardException failure && failure.isOutcomeUnknown()) {
+                return failure;
+            }
+            if (link instanceof SQLException && link.getCause() instanceof FencingException cause) {
+                return cause;
+            }
+        }
+        return null;
+    }
+
+    private void release() {
+        if (BlockingCalls.isOnEventLoop()) {
+            BlockingCalls.releaseInBackground(lease());
+            return;
+        }
+        try {
+            BlockingCalls.awaitUninterruptibly(lease().release());
+        } catch (RuntimeException e) {
+            LOG.warn("The work is done, but lock '" + lease().name() + "' could not be released", e);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.reactivelock.blocking.internal;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLoss;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.fencing.FencingGuardException;
+import java.lang.ref.WeakReference;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+
+/** A lease under which threads work, and the outcomes that a guard has seen for their writes. Thread-safe. */
+public final class BoundLease {
+    /** The holder's thread, and those that run its propagated tasks. */
+    final Set<ThreadLeases> threads = ConcurrentHashMap.newKeySet();
+
+    private final Lease lease;
+    private final Predicate<Object> isFencedBy;
+    private final boolean interrupts;
+    private final LongConsumer onRejectedAdvance;
+    private final ThreadLeases owner;
+    private final Disposable.Swap watch = Disposables.swap();
+
+    private volatile boolean hasLossSignal;
+    private volatile boolean hasEnded;
+    private volatile boolean hasEndedInTime;
+    private volatile boolean hasCommitted;
+    private volatile boolean wasDisturbed;
+    private volatile @Nullable FencingGuardException unknown;
+
+    private BoundLease(Lease lease, Predicate<Object> isFencedBy, boolean interrupts, LongConsumer onRejectedAdvance) {
+        this.lease = lease;
+        this.isFencedBy = isFencedBy;
+        this.interrupts = interrupts;
+        this.onRejectedAdvance = onRejectedAdvance;
+        this.owner = ThreadLeases.open();
+    }
+
+    /**
+     * Binds a lease to the current thread.
+     *
+     * @param isFencedBy tests the key of a guard's fence
+     */
+    public static BoundLease of(
+            Lease lease, Predicate<Object> isFencedBy, boolean interrupts, LongConsumer onRejectedAdvance) {
+        BoundLease bound = new BoundLease(lease, isFencedBy, interrupts, onRejectedAdvance);
+        bound.owner.add(bound);
+        // The engine keeps its subscribers, and an abandoned lease must stop its renewals. (C9)
+        WeakReference<BoundLease> weakly = new WeakReference<>(bound);
+        bound.watch.update(
+                lease.lost().subscribe(loss -> Optional.ofNullable(weakly.get()).ifPresent(BoundLease::onLoss)));
+        return bound;
+    }
+
+    private void onLoss() {
+        hasLossSignal = true;
+        threads.forEach(thread -> thread.onLoss(this));
+    }
+
+    /** Takes the lease from its holder's thread, and returns false if that has happened before. */
+    public synchronized boolean end() {
+        if (hasEnded) {
+            return false;
+        }
+        hasEndedInTime = lease.isValid();
+        hasEnded = true;
+        watch.dispose();
+        owner.remove(this);
+        return true;
+    }
+
+    public Lease lease() {
+        return lease;
+    }
+
+    boolean isFencedBy(Object fence) {
+        return isFencedBy.test(fence);
+    }
+
+    boolean wantsInterrupt() {
+        return interrupts && hasLossSignal && !hasEnded;
+    }
+
+    /** Tells whether a new transaction may begin under this lease. */
+    public boolean isHeld() {
+        return !hasEnded && lease.isValid();
+    }
+
+    /** Tells whether the lease has ended before its holder was done. */
+    public boolean isLost() {
+        return !lease.isValid() && !hasEndedInTime;
+    }
+
+    /** Notes that a guard has accepted the commit of a write. */
+    public void committed() {
+        hasCommitted = true;
+    }
+
+    /** Notes that the loss has stopped a step of the work. */
+    public void disturbed() {
+        wasDisturbed = true;
+    }
+
+    /** Notes a commit without a reply. */
+    public void maybeCommitted(FencingGuardException outcome) {
+        unknown = outcome;
+    }
+
+    /** Notes a fence above this lease's token. If the lease is valid, its store has lost the token counter. (D4) */
+    public void rejectedBy(long highest) {
+        if (lease.isValid()) {
+            onRejectedAdvance.accept(highest);
+        }
+    }
+
+    /** Tells whether the work has committed a fenced write, and a loss has stopped none of its steps. */
+    public boolean isSafelyDone() {
+        return hasCommitted && !wasDisturbed && unknown == null;
+    }
+
+    /** Returns the error for a loss, or null without one. An unknown outcome outranks the loss. */
+    public @Nullable RuntimeException loss() {
+        Optional<LeaseLoss> loss = isLost() ? BlockingCalls.awaitUninterruptibly(lease.lost()) : Optional.empty();
+        FencingGuardException outcome = unknown;
+        return loss.map(how -> outcome == null ? new LeaseLostException(how) : outcome)
+                .orElse(null);
+    }
+}

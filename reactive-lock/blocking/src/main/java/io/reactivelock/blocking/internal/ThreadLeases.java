@@ -1,0 +1,206 @@
+package io.reactivelock.blocking.internal;
+
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import reactor.util.context.Context;
+
+/**
+ * The leases of one thread, and the effect of a loss on that thread. The monitor is never held during a wait.
+ *
+ * <pre>{@code
+ * the thread is in       a loss causes
+ * ---------------------  ---------------------------------------------------------------------------------
+ * the work's own code    an interrupt
+ * a fenced statement     a cancel; an interrupt would close a virtual thread's socket, and stop no statement
+ * another driver call    nothing, so that a commit reports its true outcome
+ * unfenced work          nothing
+ * }</pre>
+ *
+ * <p>Each of these calls takes the interrupt back, and sets it again at its end. So does the end of a lease.
+ */
+public final class ThreadLeases {
+    private static final ThreadLocal<@Nullable ThreadLeases> CURRENT = new ThreadLocal<>();
+
+    private final Thread thread = Thread.currentThread();
+
+    // Guarded by this
+    /** The innermost is last. Weak, because ShedLock lets a caller abandon an expired lock. */
+    private final List<WeakReference<BoundLease>> leases = new ArrayList<>();
+
+    private int shields;
+    private @Nullable Consumer<BoundLease> cancel;
+    private boolean hasInterrupted;
+
+    /** The leases that unfenced work ignores. Only the thread itself uses this field. */
+    private List<BoundLease> exempt = List.of();
+
+    private ThreadLeases() {}
+
+    /** A step that may fail with a checked exception. */
+    @FunctionalInterface
+    public interface Call<T extends @Nullable Object, E extends Throwable> {
+        T run() throws E;
+    }
+
+    static ThreadLeases open() {
+        ThreadLeases own = CURRENT.get();
+        if (own == null) {
+            own = new ThreadLeases();
+            CURRENT.set(own);
+        }
+        return own;
+    }
+
+    /** Returns the leases of the current thread, the innermost last. */
+    public static List<BoundLease> all() {
+        ThreadLeases own = CURRENT.get();
+        return own == null ? List.of() : own.list();
+    }
+
+    /** Returns the leases that the current thread's statements must present to a fence. */
+    public static List<BoundLease> fencedBy(Object fence) {
+        ThreadLeases own = CURRENT.get();
+        return own == null
+                ? List.of()
+                : own.list().stream()
+                        .filter(lease -> lease.isFencedBy(fence) && !own.exempt.contains(lease))
+                        .toList();
+    }
+
+    /** Returns a Reactor Context with the leases of the current thread. */
+    public static Context context() {
+        return context(all());
+    }
+
+    public static Context context(List<BoundLease> leases) {
+        Context context = Context.empty();
+        for (BoundLease bound : leases) {
+            context = bound.lease().putInto(context);
+        }
+        return context;
+    }
+
+    /**
+     * Runs a call that no interrupt of a loss may reach.
+     *
+     * @param cancel gets each lease that is lost during the call, and must not block; null if nothing may stop the call
+     */
+    public static <T extends @Nullable Object, E extends Throwable> T shielded(
+            @Nullable Consumer<BoundLease> cancel, Call<T, E> call) throws E {
+        ThreadLeases own = CURRENT.get();
+        if (own == null) {
+            return call.run();
+        }
+        Consumer<BoundLease> outer = own.enter(cancel);
+        try {
+            return call.run();
+        } finally {
+            own.leave(outer);
+        }
+    }
+
+    /** Runs a call whose statements ignore the leases that the thread has now. */
+    public static <T extends @Nullable Object, E extends Throwable> T unfenced(Call<T, E> call) throws E {
+        ThreadLeases own = CURRENT.get();
+        if (own == null) {
+            return call.run();
+        }
+        List<BoundLease> before = own.exempt;
+        own.exempt = own.list();
+        try {
+            return shielded(null, call);
+        } finally {
+            own.exempt = before;
+        }
+    }
+
+    /** Returns a task that runs under the leases of the current thread. */
+    public static Runnable propagating(Runnable task) {
+        ThreadLeases submitter = CURRENT.get();
+        List<BoundLease> carried = new ArrayList<>(all());
+        if (submitter != null) {
+            carried.removeAll(submitter.exempt);
+        }
+        return carried.isEmpty() ? task : () -> open().runUnder(carried, task);
+    }
+
+    private void runUnder(List<BoundLease> carried, Runnable task) {
+        List<BoundLease> added = new ArrayList<>(carried);
+        added.removeAll(list());
+        added.forEach(this::add);
+        try {
+            task.run();
+        } finally {
+            added.forEach(this::remove);
+        }
+    }
+
+    private synchronized List<BoundLease> list() {
+        leases.removeIf(known -> known.get() == null);
+        return leases.stream().map(WeakReference::get).filter(Objects::nonNull).toList();
+    }
+
+    synchronized void add(BoundLease lease) {
+        leases.add(new WeakReference<>(lease));
+        lease.threads.add(this);
+    }
+
+    /** Takes back the interrupt of this lease, but not that of an enclosing one. */
+    synchronized void remove(BoundLease lease) {
+        boolean isOwnThread = Thread.currentThread() == thread;
+        if (isOwnThread) {
+            takeInterruptBack();
+        }
+        leases.removeIf(known -> known.get() == lease);
+        lease.threads.remove(this);
+        if (list().isEmpty()) {
+            hasInterrupted = false;
+            if (isOwnThread && shields == 0) {
+                CURRENT.remove();
+            }
+        } else if (isOwnThread) {
+            interruptIfLost();
+        }
+    }
+
+    synchronized void onLoss(BoundLease lease) {
+        if (cancel != null) {
+            cancel.accept(lease);
+        }
+        interruptIfLost();
+    }
+
+    private synchronized @Nullable Consumer<BoundLease> enter(@Nullable Consumer<BoundLease> stop) {
+        takeInterruptBack();
+        shields++;
+        Consumer<BoundLease> outer = cancel;
+        cancel = stop;
+        return outer;
+    }
+
+    private synchronized void leave(@Nullable Consumer<BoundLease> outer) {
+        shields--;
+        cancel = outer;
+        interruptIfLost();
+    }
+
+    /** Leaves an interrupt of other code alone, so that it is not taken back later. */
+    private void interruptIfLost() {
+        if (shields == 0 && !thread.isInterrupted() && list().stream().anyMatch(BoundLease::wantsInterrupt)) {
+            hasInterrupted = true;
+            thread.interrupt();
+        }
+    }
+
+    /** A missing interrupt has ended a wait of the work. */
+    private void takeInterruptBack() {
+        if (hasInterrupted && !Thread.interrupted()) {
+            list().forEach(BoundLease::disturbed);
+        }
+        hasInterrupted = false;
+    }
+}
