@@ -18,6 +18,7 @@
     <module>protocol</module>
     <module>r2dbc</module>
     <module>mysql</module>
+    <module>jdbc</module>
     <module>idempotency</module>
     <module>redis</module>
     <module>mongodb</module>

@@ -196,6 +196,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>fencing-guard-jdbc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>fencing-guard-sqlserver</artifactId>
         <version>${project.version}</version>
       </dependency>

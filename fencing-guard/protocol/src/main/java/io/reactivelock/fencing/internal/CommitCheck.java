@@ -6,6 +6,7 @@ import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -31,6 +32,15 @@ interface CommitCheck {
      * @param isPlain whether the driver's begin would only begin, without any setting
      */
     Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit);
+
+    /** Advances fences on the application's connection, which has no transaction yet. A failure needs a rollback. */
+    Mono<Void> advance(SortedMap<String, FencingToken> tokens);
+
+    /** Advances and then begins, in as few round trips as the database allows. */
+    default Mono<Void> advanceAndBegin(
+            SortedMap<String, FencingToken> tokens, Mono<Void> ofDriver, Duration idleLimit) {
+        return advance(tokens).then(Mono.defer(() -> begin(ofDriver, false, idleLimit)));
+    }
 
     /** Locks the fences and passes the guard, as an enforced table demands. */
     Mono<Void> pass(Map<String, FencingToken> tokens);

@@ -6,11 +6,14 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -76,11 +79,32 @@ public final class LeasedTransaction<C> {
      * @param isPlain whether the driver's begin would only begin, without any setting
      */
     public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain) {
+        return begin(idleLimit -> statements.begin(ofDriver, isPlain, idleLimit));
+    }
+
+    private Mono<Void> begin(Function<Duration, Mono<Void>> step) {
         hasBegun = true;
         KeepAlive holder = KeepAlive.whileValid(chain.context, chain.leases.keySet());
-        return own(statements
-                .begin(ofDriver, isPlain, holder.limit(chain.options()))
+        return own(step.apply(holder.limit(chain.options()))
                 .doOnSuccess(begun -> keepAlive.update(holder.start(link.session(), "SELECT 1", reply -> true))));
+    }
+
+    /** Advances fences on this connection, for an application that must not borrow a second one. */
+    public Mono<Void> advance(SortedMap<String, FencingToken> tokens) {
+        return own(reported(tokens, statements.advance(tokens)));
+    }
+
+    /** Advances like {@link #advance}, and begins the transaction. */
+    public Mono<Void> advanceAndBegin(SortedMap<String, FencingToken> tokens, Mono<Void> ofDriver) {
+        return begin(idleLimit -> reported(tokens, statements.advanceAndBegin(tokens, ofDriver, idleLimit)));
+    }
+
+    private Mono<Void> reported(Map<String, FencingToken> tokens, Mono<Void> advance) {
+        Mono<Void> reported = advance;
+        for (Map.Entry<String, FencingToken> one : tokens.entrySet()) {
+            reported = chain.guard().advanced(reported, one.getKey(), one.getValue());
+        }
+        return reported;
     }
 
     /**
@@ -182,6 +206,12 @@ public final class LeasedTransaction<C> {
                         // above READ COMMITTED, a changed fence first shows as a conflict
                         .onErrorComplete(e -> !(e instanceof StaleTokenException) || isMaybeCommitted(error))
                         .then(Mono.error(error))));
+    }
+
+    /** Translates the error of a commit if its connection has ended, so that an unknown outcome shows. */
+    public Throwable ofCommit(Throwable error) {
+        Dialect dialect = chain.guard().transactions().dialect();
+        return dialect.endsConnection(error) ? dialect.ofUser(what, Stage.COMMIT, error) : error;
     }
 
     private boolean isExplained(Throwable error) {

@@ -12,6 +12,7 @@ import io.reactivelock.fencing.postgresql.FenceCall;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -65,6 +66,13 @@ final class MySqlCommitCheck implements CommitCheck {
         isOpened = true;
         return (skipsDriver ? Mono.empty() : ofDriver)
                 .then(send(OPEN + MySqlArguments.seconds(idleLimit) + ")"))
+                .then();
+    }
+
+    @Override
+    public Mono<Void> advance(SortedMap<String, FencingToken> tokens) {
+        return Flux.fromIterable(tokens.entrySet())
+                .concatMap(one -> fences.advance(link, one.getKey(), one.getValue()))
                 .then();
     }
 

@@ -96,6 +96,14 @@ final class MySqlFences implements Fences {
                                         .then())));
     }
 
+    /** Advances on a caller's connection. A lost reply is transient there, because the caller has written nothing. */
+    Mono<Void> advance(Link<?> callers, String resource, FencingToken token) {
+        FenceCall call = fence.advance(resource, token);
+        return callers.row(call)
+                .onErrorMap(e -> errors.ofCaller(call.what(), errors.ofFence(call.what(), resource, token, e)))
+                .then();
+    }
+
     private Mono<Void> advance(Link<?> link, String resource, FencingToken token, FenceCall call) {
         return link.row(call)
                 .onErrorMap(e -> errors.own(call.what(), Stage.COMMIT, errors.ofFence(call.what(), resource, token, e)))

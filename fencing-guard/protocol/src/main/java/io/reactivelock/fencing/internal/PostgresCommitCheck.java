@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
@@ -46,8 +47,32 @@ record PostgresCommitCheck(
     /** Both statements take one round trip. SET takes no snapshot, so the application can still choose its level. */
     @Override
     public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, Duration idleLimit) {
-        Mono<Reply> limit = send("SET LOCAL idle_in_transaction_session_timeout = " + idleLimit.toMillis());
-        return Link.pipeline(ofDriver, limit).then();
+        return Link.pipeline(ofDriver, send(limit(idleLimit))).then();
+    }
+
+    private static String limit(Duration idleLimit) {
+        return "SET LOCAL idle_in_transaction_session_timeout = " + idleLimit.toMillis();
+    }
+
+    @Override
+    public Mono<Void> advance(SortedMap<String, FencingToken> tokens) {
+        return advance(tokens, "");
+    }
+
+    /** The driver's begin finds the transaction open, and only sets its own state. */
+    @Override
+    public Mono<Void> advanceAndBegin(SortedMap<String, FencingToken> tokens, Mono<Void> ofDriver, Duration idleLimit) {
+        return advance(tokens, "; BEGIN; " + limit(idleLimit)).then(ofDriver);
+    }
+
+    /** A lost reply is transient, because the application has written nothing. */
+    private Mono<Void> advance(SortedMap<String, FencingToken> tokens, String rest) {
+        StringBuilder text = new StringBuilder("BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; ");
+        tokens.forEach((resource, token) ->
+                text.append(asText(fences.advanceCall(resource, token)).text()).append("; "));
+        return PostgresDialect.confirmed(what, link.send(text + "COMMIT" + rest))
+                .onErrorMap(e -> dialect.own(what, Stage.OPEN, dialect.errors().ofFence(what, e)))
+                .then();
     }
 
     /** r2dbc-postgresql sends a statement right behind a plain text, but not behind a call with parameters. */

@@ -206,6 +206,10 @@ final class PostgresFences implements Fences {
         return transactions.ask(call.what(), link -> link.row(call).map(Reply::text));
     }
 
+    FenceCall advanceCall(String resource, FencingToken token) {
+        return fence.advance(resource, token);
+    }
+
     private Mono<Reply> committed(FenceCall call) {
         return transactions.committed(call.what(), link -> commit(link, call));
     }

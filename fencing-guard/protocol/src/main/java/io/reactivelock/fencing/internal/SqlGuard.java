@@ -147,7 +147,7 @@ public final class SqlGuard<C> {
         return observed(new NestedWriteCheck(database, resource).refuseInside(what, call));
     }
 
-    private Mono<Void> advanced(Mono<Void> advance, String resource, FencingToken token) {
+    Mono<Void> advanced(Mono<Void> advance, String resource, FencingToken token) {
         return observation.isObserved()
                 ? Mono.fromSupplier(this::progress)
                         .flatMap(advanced -> advance.doOnSuccess(done -> advanced.accept(resource, token)))

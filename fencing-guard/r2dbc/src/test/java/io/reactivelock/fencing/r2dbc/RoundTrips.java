@@ -9,12 +9,12 @@ import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /** The counter of the round trips through a proxy. */
-record RoundTrips(TcpProxy proxy) {
+public record RoundTrips(TcpProxy proxy) {
     /** The time for the rest of a pipeline to arrive. A later part counts as a round trip, so the test tries again. */
     private static final Duration SETTLE = Duration.ofMillis(15);
 
     /** Returns the fewest round trips of a few tries, after one to warm up. It stops at the first that is enough. */
-    int fewest(int enough, Supplier<Mono<?>> call) {
+    public int fewest(int enough, Supplier<Mono<?>> call) {
         await(call.get());
         int fewest = count(call.get());
         for (int tries = 1; tries < 10 && fewest > enough; tries++) {

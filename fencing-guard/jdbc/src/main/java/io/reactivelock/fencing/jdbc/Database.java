@@ -1,0 +1,88 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.fencing.internal.LeasedTransaction;
+import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.SqlGuard;
+import io.reactivelock.fencing.internal.Transactions;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.WeakHashMap;
+import reactor.core.publisher.Mono;
+
+/** The protocol on one pool, and the leases whose fences it has advanced there. Thread-safe. */
+final class Database {
+    private final Product product;
+    private final JdbcPool pool;
+    private final FencedLeases<JdbcSession> fenced = new FencedLeases<>();
+    private final SqlGuard<JdbcSession> guard;
+
+    /** Weak, so that an entry ends with its lease, which holds the token. */
+    private final Set<FencingToken> advanced =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    Database(Product product, JdbcPool pool) {
+        this.product = product;
+        this.pool = pool;
+        fenced.use();
+        this.guard = new SqlGuard<>(pool.source(), new Transactions<>(pool, pool.options(), fenced), Leases.IN_CONTEXT);
+    }
+
+    Product product() {
+        return product;
+    }
+
+    JdbcPool pool() {
+        return pool;
+    }
+
+    SqlGuard<JdbcSession> guard() {
+        return guard;
+    }
+
+    /** The thread is the scope that a transaction shares with those inside it, as for REQUIRES_NEW. */
+    LeasedTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases) {
+        for (BoundLease bound : leases) {
+            guard.fenced(bound.lease().name(), bound.lease().token());
+        }
+        FencedLeases.Chain<JdbcSession> chain = fenced.in(ThreadLeases.context(leases));
+        if (chain == null) {
+            throw FencedTransaction.refusal(leases, "its token names no lock, so no fence can check it");
+        }
+        return chain.on(session, Thread.currentThread());
+    }
+
+    boolean hasAdvanced(String resource, FencingToken token) {
+        return resource.equals(token.lock()) && advanced.contains(token);
+    }
+
+    SortedMap<String, FencingToken> toAdvance(List<BoundLease> leases) {
+        SortedMap<String, FencingToken> tokens = new TreeMap<>();
+        for (BoundLease bound : leases) {
+            Lease lease = bound.lease();
+            if (!hasAdvanced(lease.name(), lease.token()) && !lease.hasAdvanced(pool.source())) {
+                tokens.put(lease.name(), lease.token());
+            }
+        }
+        return tokens;
+    }
+
+    /** Records the outcome of an advance. The work has begun, so only the next acquire can act on a rejection. */
+    Mono<Void> advancing(Map<String, FencingToken> tokens, List<BoundLease> leases, Mono<Void> advance) {
+        return advance.doOnSuccess(done -> advanced.addAll(tokens.values()))
+                .doOnError(
+                        StaleTokenException.class,
+                        stale -> leases.stream()
+                                .filter(bound -> bound.lease().name().equals(stale.resource()))
+                                .forEach(bound -> bound.rejectedBy(stale.highest())));
+    }
+}

@@ -1,0 +1,275 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/**
+ * The fencing guard over JDBC, for PostgreSQL, MySQL and MariaDB. Its {@link #dataSource()} fences the statements of a
+ * thread that holds a lock of a {@link BlockingLockClient}, so JPA, jOOQ and {@code JdbcTemplate} need no code of their
+ * own. It shares its tables and fences with the guards for R2DBC and Vert.x.
+ *
+ * <pre>{@code
+ * JdbcFencingGuard guard = JdbcFencingGuard.create(hikari);
+ * guard.createSchema();
+ * DataSource fenced = guard.dataSource();
+ * }</pre>
+ *
+ * <p>The methods of {@link FencingGuard} do not block: they use JDBC on daemon threads of the guard. The methods of this
+ * class that send block, and throw {@link IllegalStateException} on an event loop. A guard serves one database, is
+ * thread-safe, and needs no closing. Create one for each pool.
+ */
+public final class JdbcFencingGuard implements FencingGuard {
+    private final Databases databases;
+    private final FencingGuardOptions options;
+
+    private JdbcFencingGuard(DataSource pool, FencingGuardOptions options) {
+        this.options = Objects.requireNonNull(options, "options");
+        this.databases = new Databases(Objects.requireNonNull(pool, "pool"), options);
+    }
+
+    /**
+     * Statements in a transaction of the guard.
+     *
+     * @param <T> the type of the result
+     */
+    @FunctionalInterface
+    public interface Work<T extends @Nullable Object> {
+        /**
+         * Runs the statements.
+         *
+         * @param connection a connection that ends with the work; it refuses to commit or roll back
+         * @return the result
+         * @throws SQLException if a statement fails
+         */
+        T run(Connection connection) throws SQLException;
+    }
+
+    /**
+     * Creates a guard with the default options, without a connection.
+     *
+     * @param pool the connections to the primary; the guard never closes it
+     * @return the guard
+     */
+    public static JdbcFencingGuard create(DataSource pool) {
+        return create(pool, FencingGuardOptions.defaults());
+    }
+
+    /**
+     * Creates a guard, without a connection. The first guard of a JVM reads its SQL from the class path.
+     *
+     * @param pool the connections to the primary; the guard never closes it
+     * @param options the timeouts, the number of grants and the observer
+     * @return the guard
+     */
+    public static JdbcFencingGuard create(DataSource pool, FencingGuardOptions options) {
+        return new JdbcFencingGuard(pool, options);
+    }
+
+    /**
+     * Tells whether a connection leads to PostgreSQL, MySQL or MariaDB. Elsewhere, each fenced statement fails.
+     *
+     * @param connection any connection
+     * @return whether the guard knows its database
+     * @throws SQLException if the driver cannot name the database
+     */
+    public static boolean supports(Connection connection) throws SQLException {
+        return Product.find(connection) != null;
+    }
+
+    /**
+     * Returns the pool with fenced connections. Threads without a lease use them as before.
+     *
+     * <p>The first statement under a lease advances its fence, on the same connection. Each commit checks all leases of
+     * the thread, and a write in auto-commit gets a checked transaction. A statement is refused after the loss of a
+     * lease, and in a transaction that began before the lock. A rejection is an {@link SQLException} whose cause is the
+     * {@link FencingException}.
+     *
+     * @return the data source for the application; {@code unwrap} reaches the pool
+     */
+    public DataSource dataSource() {
+        return new FencedDataSource(databases.source(), this);
+    }
+
+    /**
+     * Fences one connection of the pool as {@link #dataSource()} does, for a framework that has its own wrapper.
+     *
+     * @param connection a connection that was just borrowed
+     * @return the fenced connection, or the same one if this guard has fenced it already
+     */
+    public Connection fenced(Connection connection) {
+        return ConnectionHandle.behind(connection) instanceof FencedConnection own && own.isOf(databases)
+                ? connection
+                : new FencedConnection(connection, databases).proxy();
+    }
+
+    /** Creates or upgrades the guard's tables and routines. Idempotent, and safe in several processes at once. */
+    public void createSchema() {
+        await("createSchema()", database -> database.guard().createSchema());
+    }
+
+    /** Throws a permanent {@link FencingGuardException} if a table or routine of this version is missing. */
+    public void verifySchema() {
+        await("verifySchema()", database -> database.guard().verifySchema());
+    }
+
+    /**
+     * Makes a table reject the writes of any client that has not passed the fence of the row's resource. Idempotent.
+     *
+     * @param table the table, as in SQL
+     * @param resource an SQL expression that computes a row's resource, such as {@code 'item:' || sku}. It runs as
+     *     code, so never build it from user input
+     */
+    public void enforce(String table, String resource) {
+        await("enforce()", database -> database.guard().enforce(table, resource));
+    }
+
+    /**
+     * Undoes {@link #enforce}. Idempotent.
+     *
+     * @param table the table, as in SQL
+     */
+    public void lift(String table) {
+        await("lift()", database -> database.guard().lift(table));
+    }
+
+    private void await(String method, Function<Database, Mono<Void>> call) {
+        BlockingCalls.requireBlockingThread(method);
+        BlockingCalls.awaitUninterruptibly(databases.find().flatMap(call));
+    }
+
+    /**
+     * Runs the work in a transaction that begins with the check of a token, for a token that no thread holds. The work
+     * runs on the caller's thread, with a connection of its own. The fence is advanced first, unless this guard has done
+     * that. A {@link FencingException} is thrown as it is.
+     *
+     * @param resource the resource to write
+     * @param token the holder's fencing token
+     * @param work the statements; an exception rolls them back
+     * @param <T> the type of the result
+     * @return the work's result, after the commit
+     * @throws SQLException if a statement of the work fails
+     */
+    public <T extends @Nullable Object> T write(String resource, FencingToken token, Work<T> work) throws SQLException {
+        return write(resource, token, null, work).orElseThrow().value();
+    }
+
+    /**
+     * Runs a {@link #write} that takes effect at most once for an operation id, so that it is safe to retry after an
+     * unknown outcome.
+     *
+     * @param resource the resource to write
+     * @param token the holder's fencing token
+     * @param operation the operation id: 1 to 512 characters, unique within the resource, and the same for each retry
+     * @param work the statements; an exception rolls them back, and stores no id
+     * @param <T> the type of the result
+     * @return the work's result, or empty if the operation is already committed or the result is null
+     * @throws SQLException if a statement of the work fails
+     */
+    public <T> Optional<T> writeOnce(String resource, FencingToken token, String operation, Work<@Nullable T> work)
+            throws SQLException {
+        return write(resource, token, Objects.requireNonNull(operation, "operation"), work)
+                .map(Result::value);
+    }
+
+    private record Result<T extends @Nullable Object>(T value) {}
+
+    private <T extends @Nullable Object> Optional<Result<T>> write(
+            String resource, FencingToken token, @Nullable String operation, Work<T> work) throws SQLException {
+        Objects.requireNonNull(work, "work");
+        BlockingCalls.requireBlockingThread("write()");
+        List<BoundLease> leases = ThreadLeases.fencedBy(fence());
+        Sinks.One<Connection> lent = Sinks.one();
+        Sinks.Empty<Void> done = Sinks.empty();
+        Mono<Void> outcome = databases
+                .call(database -> (database.hasAdvanced(resource, token)
+                                ? Mono.empty()
+                                : advance(database, resource, token, leases))
+                        .then(database.guard().write(resource, token, operation, session -> {
+                            lent.tryEmitValue(session.lent());
+                            return done.asMono();
+                        })))
+                .contextWrite(ThreadLeases.context(leases))
+                .cache();
+        Optional<Connection> connection =
+                JdbcCalls.await(Mono.firstWithSignal(lent.asMono(), outcome.then(Mono.empty())));
+        if (connection.isEmpty()) {
+            return Optional.empty();
+        }
+        Result<T> result;
+        try {
+            result = new Result<>(work.run(connection.get()));
+        } catch (Throwable e) {
+            done.tryEmitError(e instanceof Exception ? e : new IllegalStateException(e));
+            BlockingCalls.awaitUninterruptibly(outcome.onErrorComplete());
+            if (e instanceof SQLException && e.getCause() instanceof FencingException refusal) {
+                throw refusal;
+            }
+            throw e;
+        }
+        done.tryEmitEmpty();
+        JdbcCalls.await(outcome);
+        leases.stream().filter(bound -> bound.lease().token().equals(token)).forEach(BoundLease::committed);
+        return Optional.of(result);
+    }
+
+    private static Mono<Void> advance(Database database, String resource, FencingToken token, List<BoundLease> leases) {
+        Mono<Void> advance = database.guard().advance(resource, token);
+        return database.advancing(Map.of(resource, token), leases, advance);
+    }
+
+    @Override
+    public Mono<Void> advance(String resource, FencingToken token) {
+        return databases.call(database -> advance(database, resource, token, List.of()));
+    }
+
+    @Override
+    public Mono<Void> advance(Map<String, FencingToken> tokens) {
+        return databases.call(database -> {
+            Mono<Void> advance = database.guard().advance(tokens);
+            return database.advancing(Map.copyOf(tokens), List.of(), advance);
+        });
+    }
+
+    @Override
+    public Mono<Boolean> fenceOff(String resource, long upTo) {
+        return databases.call(database -> database.guard().fenceOff(resource, upTo));
+    }
+
+    @Override
+    public Mono<FencingToken> highestToken(String resource) {
+        return databases.call(database -> database.guard().highestToken(resource));
+    }
+
+    /** Returns the pool, because all its users see the same tables. */
+    @Override
+    public Object fence() {
+        return databases.source();
+    }
+
+    @Override
+    public FencingGuardOptions options() {
+        return options;
+    }
+
+    Databases databases() {
+        return databases;
+    }
+}

@@ -1,0 +1,286 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Step;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+import reactor.util.context.Context;
+
+/**
+ * One JDBC connection. The protocol's statements run in order on a thread of the guard, and the application's on its own
+ * thread. They take turns at one lock, which is no monitor, so that a virtual thread leaves its carrier.
+ */
+final class JdbcSession implements SqlSession<JdbcSession> {
+    private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
+
+    /** JDBC notices a closed socket only when it sends. After this idle time, the question is worth a round trip. */
+    private static final long TRUSTED_MILLIS = 500;
+
+    private static final Reply NO_REPLY = new Reply(List.of(), -1, List.of());
+
+    private final JdbcPool pool;
+    private final Connection jdbc;
+    private final Connection ofDriver;
+    private final @Nullable PgDriver postgres;
+    private final boolean isBorrowed;
+    private final Lock wire = new ReentrantLock();
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger pending = new AtomicInteger();
+    private final AtomicBoolean isSevered = new AtomicBoolean();
+
+    /** A copy, because the driver's own method waits for a running statement. */
+    private volatile State state = State.UNKNOWN;
+
+    private volatile @Nullable Connection lent;
+
+    // Guarded by wire
+    private boolean wasAutoCommit = true;
+    private boolean isBeginPending;
+    private boolean isRetired;
+    private long lastUse;
+
+    private JdbcSession(JdbcPool pool, Connection jdbc, boolean isBorrowed) throws SQLException {
+        this.pool = pool;
+        this.jdbc = jdbc;
+        this.ofDriver = jdbc.unwrap(Connection.class);
+        this.postgres = pool.isMySql() ? null : new PgDriver(jdbc);
+        this.isBorrowed = isBorrowed;
+    }
+
+    /** Returns a session in auto-commit. A transaction that the driver knows of is rolled back. (E5) */
+    static JdbcSession borrowed(JdbcPool pool, Connection jdbc) throws SQLException {
+        JdbcSession session = new JdbcSession(pool, jdbc, true);
+        session.locked(() -> {
+            session.wasAutoCommit = jdbc.getAutoCommit();
+            if (!session.wasAutoCommit) {
+                jdbc.rollback();
+                jdbc.setAutoCommit(true);
+            }
+            return true;
+        });
+        return session;
+    }
+
+    static JdbcSession ofCaller(JdbcPool pool, Connection jdbc) throws SQLException {
+        JdbcSession session = new JdbcSession(pool, jdbc, false);
+        session.locked(() -> true);
+        return session;
+    }
+
+    /** Runs a call on the current thread, between the other calls of this connection. */
+    <T extends @Nullable Object> T locked(Call<T> call) throws SQLException {
+        wire.lock();
+        try {
+            isBeginPending = false;
+            return call.run();
+        } finally {
+            try {
+                noteState();
+            } finally {
+                wire.unlock();
+            }
+        }
+    }
+
+    private void noteState() throws SQLException {
+        lastUse = now();
+        if (postgres == null || isRetired || jdbc.isClosed() || ofDriver.isClosed()) {
+            return;
+        }
+        boolean isOpen = isBeginPending || postgres.isInTransaction();
+        if (isBorrowed && !isOpen) {
+            jdbc.setAutoCommit(true);
+        }
+        state = isOpen || !jdbc.getAutoCommit() ? State.OPEN : State.AUTO_COMMIT;
+    }
+
+    private static long now() {
+        return Schedulers.immediate().now(TimeUnit.MILLISECONDS);
+    }
+
+    /** Tells whether PostgreSQL has begun a transaction. MySQL's procedures find that out themselves. */
+    boolean hasBegunOnServer() {
+        return postgres != null && postgres.isInTransaction();
+    }
+
+    /** Runs a step after the earlier ones of the protocol. */
+    Mono<Void> inTurn(Step step) {
+        return ask(() -> {
+                    step.run();
+                    return true;
+                })
+                .then();
+    }
+
+    /** Completes after the protocol's pending statements. */
+    Mono<Void> drained() {
+        return Mono.defer(() -> pending.get() == 0 ? Mono.empty() : inTurn(() -> {}));
+    }
+
+    private <T> Mono<T> ask(Call<T> call) {
+        return JdbcCalls.on(
+                this::enqueue,
+                () -> locked(() -> {
+                    if (isRetired) {
+                        throw new SQLException("the guard has given up this connection", "08003");
+                    }
+                    return call.run();
+                }));
+    }
+
+    private void enqueue(Runnable task) {
+        tasks.add(task);
+        if (pending.getAndIncrement() == 0) {
+            JdbcCalls.THREADS.execute(() -> {
+                do {
+                    tasks.remove().run();
+                } while (pending.decrementAndGet() > 0);
+            });
+        }
+    }
+
+    /** Sends nothing more, not even a keep-alive that is on its way. */
+    void retire() throws SQLException {
+        locked(() -> isRetired = true);
+    }
+
+    /** PostgreSQL's driver sends its own BEGIN with the next statement, which saves a round trip. */
+    @Override
+    public Mono<Reply> send(Sql sql) {
+        return ask(() -> {
+            if (postgres == null || !sql.text().equals("BEGIN")) {
+                return Statements.send(jdbc, sql, pool.isMySql());
+            }
+            jdbc.setAutoCommit(false);
+            isBeginPending = true;
+            return NO_REPLY;
+        });
+    }
+
+    @Override
+    public Mono<Reply> sendAll(List<String> statements) {
+        return Flux.fromIterable(statements).concatMap(sql -> send(Sql.of(sql))).last();
+    }
+
+    @Override
+    public JdbcSession connection() {
+        return this;
+    }
+
+    @Override
+    public State state() {
+        return state;
+    }
+
+    @Override
+    public Mono<Boolean> isConnected() {
+        int seconds = (int) pool.options().replyTimeout().toSeconds() + 1;
+        return ask(() -> !jdbc.isClosed()
+                        && !ofDriver.isClosed()
+                        && (now() - lastUse < TRUSTED_MILLIS || jdbc.isValid(seconds)))
+                .onErrorReturn(SQLException.class, false);
+    }
+
+    @Override
+    public Object identity() {
+        return ofDriver;
+    }
+
+    /** A session serves one work, which finds its connection in {@link #lent}. */
+    @Override
+    public JdbcSession handle(Gate gate) {
+        lent = new WorkConnection(jdbc, this, gate, pool.source()).proxy();
+        return this;
+    }
+
+    Connection lent() {
+        return Objects.requireNonNull(lent);
+    }
+
+    @Override
+    public Mono<Void> interrupt() {
+        PgDriver driver = postgres;
+        return driver == null
+                ? Mono.empty()
+                : JdbcCalls.on(JdbcCalls.THREADS, () -> {
+                            driver.cancel();
+                            return true;
+                        })
+                        .then();
+    }
+
+    /** JDBC connects only through the pool, so this session makes room there. */
+    @Override
+    public Mono<SqlSession<JdbcSession>> second() {
+        return Mono.fromRunnable(this::discard).then(pool.borrow());
+    }
+
+    @Override
+    public void close(boolean isUnusable, Context context, Runnable then) {
+        if (isUnusable || isSevered.get()) {
+            discard();
+            then.run();
+            return;
+        }
+        inTurn(() -> {
+                    isRetired = true;
+                    if (!wasAutoCommit) {
+                        jdbc.setAutoCommit(false);
+                    }
+                    jdbc.close();
+                })
+                .doOnError(e -> discard())
+                .onErrorComplete()
+                .subscribe(null, null, then);
+    }
+
+    private void discard() {
+        if (!isSevered.getAndSet(true)) {
+            JdbcCalls.THREADS.execute(() -> {
+                sever();
+                quietly(() -> locked(() -> {
+                    jdbc.close();
+                    return true;
+                }));
+            });
+        }
+    }
+
+    /** Ends the connection for good, without waiting for a running statement. (G10) */
+    void sever() {
+        quietly(() -> jdbc.abort(Runnable::run));
+        // a pool learns of the end only from a call that fails
+        quietly(() -> locked(() -> {
+            isRetired = true;
+            jdbc.createStatement().close();
+            return true;
+        }));
+    }
+
+    private static void quietly(Step step) {
+        try {
+            step.run();
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("A connection that the guard has given up reports an error", e);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The database and the driver behind a connection. */
+enum Product {
+    POSTGRESQL,
+    MYSQL,
+    /** A driver that can replace its session unnoticed, and then restores only the auto-commit mode that it knows. */
+    MYSQL_WITH_FAILOVER;
+
+    private static final Pattern FAILOVER = Pattern.compile("^jdbc:\\w++[:+][\\w+-]++:|autoreconnect=true");
+
+    /** Returns null for a database that the guard does not know. */
+    static @Nullable Product find(Connection connection) throws SQLException {
+        DatabaseMetaData about = connection.getMetaData();
+        String name = about.getDatabaseProductName().toLowerCase(Locale.ROOT);
+        if (name.contains("mysql") || name.contains("mariadb")) {
+            return FAILOVER.matcher(url(about)).find() ? MYSQL_WITH_FAILOVER : MYSQL;
+        }
+        return name.contains("postgresql") ? POSTGRESQL : null;
+    }
+
+    static Product of(Connection connection) throws SQLException {
+        Product product = find(connection);
+        DatabaseMetaData about = connection.getMetaData();
+        if (product == null) {
+            throw unfit("the database must be PostgreSQL, MySQL or MariaDB, but was " + about.getDatabaseProductName());
+        }
+        if (product.isMySql() && url(about).contains("transactionreplay=true")) {
+            throw unfit("transactionReplay must be false: the driver would repeat a transaction that has committed, or"
+                    + " whose reads are outdated");
+        }
+        return product;
+    }
+
+    private static String url(DatabaseMetaData about) throws SQLException {
+        return String.valueOf(about.getURL()).toLowerCase(Locale.ROOT);
+    }
+
+    private static FencingGuardException unfit(String rule) {
+        return new FencingGuardException(Kind.PERMANENT, rule, null);
+    }
+
+    boolean isMySql() {
+        return this != POSTGRESQL;
+    }
+}

@@ -1,0 +1,81 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * The requests that stop a running statement at the loss of a lease. A request can overtake its statement, so it is
+ * repeated. The thread waits for the last one, which could otherwise hit its next statement. (W2)
+ */
+final class StatementCancel {
+    private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
+    private static final Duration INTERVAL = Duration.ofMillis(200);
+
+    private final Statement statement;
+    private final Lock turn = new ReentrantLock();
+
+    // Guarded by turn
+    private boolean hasEnded;
+
+    private StatementCancel(Statement statement) {
+        this.statement = statement;
+    }
+
+    /** Runs a call of a statement, and stops it if one of the leases is lost meanwhile. */
+    static <T extends @Nullable Object> T atLoss(List<BoundLease> leases, @Nullable Statement statement, Call<T> call)
+            throws SQLException {
+        if (statement == null) {
+            return ThreadLeases.<T, SQLException>shielded(null, call::run);
+        }
+        StatementCancel cancel = new StatementCancel(statement);
+        try {
+            return ThreadLeases.<T, SQLException>shielded(
+                    lost -> {
+                        if (leases.contains(lost)) {
+                            lost.disturbed();
+                            cancel.start();
+                        }
+                    },
+                    call::run);
+        } finally {
+            cancel.end();
+        }
+    }
+
+    private void start() {
+        Flux.interval(Duration.ZERO, INTERVAL)
+                .onBackpressureDrop()
+                .concatMap(tick -> JdbcCalls.on(JdbcCalls.THREADS, this::send), 0)
+                .takeWhile(Boolean::booleanValue)
+                .subscribe(null, e -> LOG.warn("Could not cancel a statement after the loss of its lease", e));
+    }
+
+    private boolean send() throws SQLException {
+        turn.lock();
+        try {
+            if (!hasEnded) {
+                statement.cancel();
+            }
+            return !hasEnded;
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private void end() {
+        turn.lock();
+        hasEnded = true;
+        turn.unlock();
+    }
+}

@@ -1,0 +1,86 @@
+package io.reactivelock.fencing.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.Sql;
+import java.sql.Blob;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Sends a statement of the protocol, and reads its whole reply. */
+final class Statements {
+    private static final Pattern NUMBERED = Pattern.compile("\\$(\\d++)");
+
+    private Statements() {}
+
+    static Reply send(Connection connection, Sql sql, boolean isMySql) throws SQLException {
+        if (sql.values().isEmpty()) {
+            try (Statement statement = connection.createStatement()) {
+                statement.setEscapeProcessing(false);
+                return read(statement, statement.execute(sql.text()), isMySql);
+            }
+        }
+        List<@Nullable Object> values = new ArrayList<>(isMySql ? sql.values() : List.of());
+        try (PreparedStatement statement = connection.prepareStatement(isMySql ? sql.text() : marked(sql, values))) {
+            for (int i = 0; i < values.size(); i++) {
+                statement.setObject(i + 1, values.get(i));
+            }
+            return read(statement, statement.execute(), isMySql);
+        }
+    }
+
+    /** Replaces PostgreSQL's numbered parameters, which can repeat, and collects a value for each marker. */
+    private static String marked(Sql sql, List<@Nullable Object> values) {
+        return NUMBERED.matcher(sql.text()).replaceAll(parameter -> {
+            int number = Integer.parseInt(parameter.group(1));
+            if (number > sql.values().size()) {
+                return "$0"; // part of a literal or a comment
+            }
+            values.add(sql.values().get(number - 1));
+            return "?";
+        });
+    }
+
+    private static Reply read(Statement statement, boolean startsWithRows, boolean isMySql) throws SQLException {
+        List<List<@Nullable Object>> rows = new ArrayList<>();
+        long count = -1;
+        for (boolean hasRows = startsWithRows;
+                hasRows || statement.getUpdateCount() >= 0;
+                hasRows = statement.getMoreResults()) {
+            count = hasRows ? addRows(statement, rows) : statement.getUpdateCount();
+        }
+        List<Reply.Notice> notices = new ArrayList<>();
+        // on MySQL, the warnings would cost a round trip
+        for (SQLWarning next = isMySql ? null : statement.getWarnings(); next != null; next = next.getNextWarning()) {
+            notices.add(PgDriver.notice(next));
+        }
+        return new Reply(rows, count, notices);
+    }
+
+    /** A text in a binary character set arrives as bytes. */
+    private static int addRows(Statement statement, List<List<@Nullable Object>> rows) throws SQLException {
+        int before = rows.size();
+        try (ResultSet result = statement.getResultSet()) {
+            int columns = result.getMetaData().getColumnCount();
+            while (result.next()) {
+                List<@Nullable Object> row = new ArrayList<>(columns);
+                for (int i = 1; i <= columns; i++) {
+                    Object value = result.getObject(i);
+                    boolean isBinary = value instanceof byte[] || value instanceof Blob;
+                    row.add(isBinary ? new String(result.getBytes(i), UTF_8) : value);
+                }
+                rows.add(row);
+            }
+        }
+        return rows.size() - before;
+    }
+}

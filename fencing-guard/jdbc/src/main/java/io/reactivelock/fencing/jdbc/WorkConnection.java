@@ -1,0 +1,78 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The connection of the work in a transaction of the guard. Each call that can send passes the gate. (E22) */
+final class WorkConnection extends ConnectionHandle {
+    private final JdbcSession session;
+    private final Gate gate;
+    private final Object fence;
+
+    WorkConnection(Connection real, JdbcSession session, Gate gate, Object fence) {
+        super(real);
+        this.session = session;
+        this.gate = gate;
+        this.fence = fence;
+    }
+
+    /** Admits a statement in its turn, because the one before it can have ended the transaction. */
+    @Override
+    @Nullable
+    Object execute(@Nullable Statement running, List<String> sql, Call<?> call) throws SQLException {
+        if (gate.isRevoked()) {
+            throw gate.late();
+        }
+        sql.forEach(gate::inspect);
+        return StatementCancel.<@Nullable Object>atLoss(
+                ThreadLeases.fencedBy(fence),
+                running,
+                () -> session.<@Nullable Object>locked(() -> {
+                    Gate.Request request = gate.admit(null);
+                    try {
+                        return call.run();
+                    } finally {
+                        request.end();
+                    }
+                }));
+    }
+
+    @Override
+    @Nullable
+    Object join(boolean exposes, Call<?> call) throws SQLException {
+        return pass(call);
+    }
+
+    @Override
+    @Nullable
+    Object pass(Call<?> call) throws SQLException {
+        return execute(null, List.of(), call);
+    }
+
+    @Override
+    @Nullable
+    Object control(String method, @Nullable Object argument, Call<?> call) throws SQLException {
+        return switch (method) {
+            case "close" -> null;
+            case "getAutoCommit" -> false;
+            case "setReadOnly" -> pass(call);
+            default -> {
+                if (Boolean.FALSE.equals(argument)) { // auto-commit is off already
+                    yield null;
+                }
+                throw gate.refuse(method);
+            }
+        };
+    }
+
+    @Override
+    boolean watchesResults() {
+        return true;
+    }
+}

@@ -1,0 +1,575 @@
+package io.reactivelock.fencing.jdbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.fencing.r2dbc.GuardDatabase;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.fencing.r2dbc.RoundTrips;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.TcpFaults.Cut;
+import io.reactivelock.testservers.TcpProxy;
+import jakarta.persistence.EntityManagerFactory;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/** The fenced data source on one database. A successor advances over R2DBC, which shares the fences. */
+abstract class DataSourceContract {
+    private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .replyTimeout(PATIENCE.multipliedBy(2))
+            .lockTimeout(PATIENCE);
+
+    final GuardDatabase database;
+    final String resource = Database.resource();
+    final LockRequest request = LockRequest.of(resource).leaseTime(Duration.ofHours(1));
+    final InMemoryLockBackend store = InMemoryLockBackend.create();
+    final LockClient locks = LockClient.create(store);
+    final BlockingLockClient blocking = BlockingLockClient.create(locks);
+
+    private final Driver driver;
+    private final List<AutoCloseable> opened = new ArrayList<>();
+
+    HikariDataSource pool;
+    JdbcFencingGuard guard;
+    DataSource fenced;
+
+    DataSourceContract(GuardDatabase database, Driver driver) {
+        this.database = database;
+        this.driver = driver;
+    }
+
+    /** A kind of thread. */
+    enum Threads {
+        PLATFORM,
+        VIRTUAL;
+
+        <T> Future<T> start(Callable<T> task) throws ReflectiveOperationException {
+            assumeTrue(this == PLATFORM || Runtime.version().feature() >= 21, "virtual threads need Java 21");
+            String factory = this == PLATFORM ? "newSingleThreadExecutor" : "newVirtualThreadPerTaskExecutor";
+            ExecutorService thread =
+                    (ExecutorService) Executors.class.getMethod(factory).invoke(null);
+            Future<T> result = thread.submit(task);
+            thread.shutdown();
+            return result;
+        }
+    }
+
+    @BeforeEach
+    void open() {
+        database.execute("INSERT INTO balance VALUES ('" + resource + "', 0, 0)");
+        use(database.host(), database.port(), 2, true);
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : opened) {
+            each.close();
+        }
+        locks.close().block(PATIENCE);
+        assertThat(Thread.interrupted()).isFalse();
+    }
+
+    private void use(String host, int port, int size, boolean autoCommit) {
+        pool = Driver.pool(driver.connections(database, host, port, Map.of()), size, autoCommit);
+        opened.add(pool);
+        guard = JdbcFencingGuard.create(pool, PATIENT);
+        fenced = guard.dataSource();
+    }
+
+    private TcpProxy useProxy() {
+        TcpProxy proxy = TcpProxy.to(database.host(), database.port());
+        opened.add(proxy);
+        use(proxy.host(), proxy.port(), 1, true);
+        return proxy;
+    }
+
+    long amount() {
+        return database.number("SELECT amount FROM balance WHERE resource = '" + resource + "'");
+    }
+
+    /** Advances as a successor would, while the holder still trusts its lease, as after a pause. */
+    void overtake(Lease lease) {
+        R2dbcFencingGuard.create(database.sessions(database.host(), database.port(), Map.of()), PATIENT)
+                .advance(lease.name(), Database.token(lease.token().value() + 1))
+                .block(PATIENCE);
+    }
+
+    void read() {
+        assertThat(new JdbcTemplate(fenced).queryForObject("SELECT 1", Integer.class))
+                .isOne();
+    }
+
+    private void add(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.executeUpdate(Writer.sql(resource));
+        }
+    }
+
+    private static void lose(Lease lease) {
+        lease.holdAtMostFor(Duration.ZERO);
+        lease.lost().block(PATIENCE);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void commitsTheHoldersWriteAndRejectsAStaleOne(Writer writer) throws SQLException { // E1, W3
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    writer.add(fenced, resource);
+                    assertThat(amount()).isOne();
+                    overtake(lease);
+                    writer.add(fenced, resource);
+                }))
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(amount()).isOne();
+
+        writer.add(fenced, resource);
+        assertThat(amount()).describedAs("without a lock").isEqualTo(2);
+    }
+
+    @Test
+    void theControlWithoutTheGuardWritesLate() throws SQLException {
+        blocking.runWithLock(request, lease -> {
+            read();
+            overtake(lease);
+            Writer.TRANSACTION.add(pool, resource);
+        });
+
+        assertThat(amount()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void advancesOnAConnectionThatOutlastsTheLock(boolean autoCommit) throws SQLException { // E2, W3
+        use(database.host(), database.port(), 1, autoCommit);
+        try (Connection only = fenced.getConnection()) {
+            for (int i = 0; i < 2; i++) {
+                blocking.runWithLock(request, lease -> {
+                    only.setAutoCommit(false);
+                    only.createStatement().execute("SELECT amount FROM balance");
+                    assertThat(database.highest(resource))
+                            .isEqualTo(lease.token().value());
+                    add(only);
+                    only.commit();
+                    only.setAutoCommit(autoCommit);
+                });
+            }
+            assertThat(only.getAutoCommit()).isEqualTo(autoCommit);
+            add(only); // the pool rolls it back unless auto-commit is on
+        }
+
+        assertThat(amount()).isEqualTo(autoCommit ? 3 : 2);
+    }
+
+    @Test
+    void aReadOnlyTransactionAdvancesAndStaysReadOnly() throws SQLException { // E2, W3
+        blocking.runWithLock(request, lease -> {
+            try (Connection connection = fenced.getConnection()) {
+                connection.setReadOnly(true);
+                connection.setAutoCommit(false);
+                connection.createStatement().execute("SELECT amount FROM balance");
+
+                assertThat(database.highest(resource)).isEqualTo(lease.token().value());
+                assertThat(connection.isReadOnly()).isTrue();
+                if (driver != Driver.MARIADB) { // that driver does not tell its server
+                    assertThatThrownBy(() -> add(connection)).isInstanceOf(SQLException.class);
+                }
+                connection.rollback();
+            }
+        });
+    }
+
+    @Test
+    void aRollbackAndACloseUndoTheWrite() throws SQLException {
+        use(database.host(), database.port(), 1, true);
+        blocking.runWithLock(request, lease -> {
+            try (Connection connection = fenced.getConnection()) {
+                connection.setAutoCommit(false);
+                add(connection);
+                connection.rollback();
+                add(connection);
+            }
+        });
+        assertThat(amount()).isZero();
+
+        Writer.AUTO_COMMIT.add(pool, resource);
+        assertThat(amount()).isOne();
+    }
+
+    @Test
+    void refusesATransactionThatBeganBeforeTheLock() throws SQLException { // W3
+        try (Connection connection = fenced.getConnection()) {
+            connection.setAutoCommit(false);
+            connection.createStatement().execute("SELECT amount FROM balance");
+            assertThatThrownBy(() -> blocking.runWithLock(request, lease -> add(connection)))
+                    .isInstanceOf(FencingGuardException.class)
+                    .hasMessageContaining("began before the lock");
+            connection.rollback();
+
+            blocking.runWithLock(request, outer -> {
+                add(connection);
+                assertThatThrownBy(() -> blocking.runWithLock(request.name(resource + "+"), inner -> add(connection)))
+                        .hasMessageContaining("began before the lock");
+                assertThatThrownBy(() -> connection.createStatement().execute("COMMIT"))
+                        .hasMessageContaining("methods of the connection");
+                connection.commit();
+            });
+        }
+        assertThat(amount()).isOne();
+    }
+
+    @Test
+    void checksTheOuterOfTwoLocks() { // W3
+        assertThatThrownBy(() -> blocking.runWithLock(
+                        request,
+                        outer -> blocking.runWithLock(request.name(resource + "+"), inner -> {
+                            read();
+                            overtake(outer);
+                            Writer.TRANSACTION.add(fenced, resource);
+                        })))
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(amount()).isZero();
+    }
+
+    @Test
+    void checksATransactionThatCommitsAfterTheRelease() throws SQLException { // W3
+        try (Connection connection = fenced.getConnection()) {
+            connection.setAutoCommit(false);
+            blocking.runWithLock(request, lease -> add(connection));
+            connection.commit();
+
+            overtake(blocking.<Lease, SQLException>withLock(request, lease -> {
+                add(connection);
+                return lease;
+            }));
+            assertThatThrownBy(connection::commit).hasCauseInstanceOf(StaleTokenException.class);
+        }
+        assertThat(amount()).isOne();
+    }
+
+    @Test
+    void fencesOtherThreadsThatGetTheLeaseOrTheConnection() throws Exception { // W3
+        try (HeldLock held = blocking.acquire(request);
+                Connection connection = fenced.getConnection()) {
+            read();
+            overtake(held.lease());
+
+            assertThatThrownBy(() -> CompletableFuture.runAsync(
+                                    () -> new JdbcTemplate(fenced).update(Writer.sql(resource)),
+                                    HeldLock.propagating(JdbcCalls.THREADS))
+                            .get())
+                    .hasStackTraceContaining("is stale");
+            assertThatThrownBy(() -> Threads.PLATFORM
+                            .start(() -> connection.createStatement().execute(Writer.sql(resource)))
+                            .get())
+                    .hasStackTraceContaining("is stale");
+        }
+        assertThat(amount()).isZero();
+    }
+
+    @Test
+    void afterALossOnlyUnfencedWorkIsSent() { // W2
+        assertThatThrownBy(() -> blocking.withoutInterruptOnLoss().runWithLock(request, lease -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        add(connection);
+                        lose(lease);
+                        assertThatThrownBy(connection::commit).hasMessageContaining("the lease has ended");
+                    }
+                    assertThatThrownBy(this::read).hasMessageContaining("the lease has ended");
+                    HeldLock.unfenced(() -> new JdbcTemplate(fenced).update(Writer.sql(resource)));
+                }))
+                .isInstanceOf(LeaseLostException.class);
+        assertThat(amount()).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aLossCancelsTheRunningStatementAndKeepsTheConnection(Threads threads) throws Exception { // W2
+        use(database.host(), database.port(), 1, true);
+        Long session = new JdbcTemplate(pool).queryForObject(database.sessionId(), Long.class);
+        Future<String> result = threads.start(() -> blocking.withLock(request, lease -> {
+            try (Connection connection = fenced.getConnection()) {
+                connection.setAutoCommit(false);
+                add(connection);
+                connection.createStatement().execute(database.sleep(600));
+                connection.commit();
+                return "sold";
+            }
+        }));
+        database.awaitSleeping(1);
+        store.endLease(resource);
+
+        assertThatThrownBy(result::get).cause().isInstanceOf(LeaseLostException.class);
+        database.awaitSleeping(0);
+        assertThat(amount()).isZero();
+        assertThat(new JdbcTemplate(pool).queryForObject(database.sessionId(), Long.class))
+                .isEqualTo(session);
+    }
+
+    /** Starts a holder, and returns when its commit has its effect, but no reply yet. */
+    private Future<String> commitWithoutReply(Threads threads, TcpProxy proxy) throws Exception {
+        CompletableFuture<Lease> committing = new CompletableFuture<>();
+        Future<String> result = threads.start(() -> blocking.withLock(request, lease -> {
+            try (Connection connection = fenced.getConnection()) {
+                connection.setAutoCommit(false);
+                add(connection);
+                proxy.holdRequests();
+                committing.complete(lease);
+                connection.commit();
+                return "sold";
+            }
+        }));
+        Lease lease = committing.get();
+        do {
+            // one round trip, whose reply stays in the proxy
+            long replied = proxy.replyBytes();
+            proxy.holdReplies();
+            proxy.releaseRequests();
+            proxy.whenReplyBytes(replied + 1).block(PATIENCE);
+            proxy.holdRequests();
+        } while (amount() == 0 && passReply(proxy));
+        proxy.releaseRequests();
+        lose(lease);
+        return result;
+    }
+
+    private static boolean passReply(TcpProxy proxy) {
+        long requested = proxy.requestBytes();
+        proxy.releaseReplies();
+        proxy.whenRequestBytes(requested + 1).block(PATIENCE);
+        return true;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aLossDuringTheCommitKeepsTheResult(Threads threads) throws Exception { // W2
+        TcpProxy proxy = useProxy();
+        Future<String> result = commitWithoutReply(threads, proxy);
+        proxy.releaseReplies();
+
+        assertThat(result.get()).isEqualTo("sold");
+    }
+
+    @Test
+    void aLossDoesNotHideAnUnknownOutcome() throws Exception { // E9, W2
+        TcpProxy proxy = useProxy();
+        Future<String> result = commitWithoutReply(Threads.PLATFORM, proxy);
+        proxy.cut(Cut.RESET);
+        proxy.heal();
+
+        assertThatThrownBy(result::get)
+                .cause()
+                .isInstanceOfSatisfying(
+                        FencingGuardException.class,
+                        e -> assertThat(e.isOutcomeUnknown()).isTrue());
+        Writer.AUTO_COMMIT.add(pool, resource);
+        assertThat(amount()).describedAs("on a new connection").isEqualTo(2);
+    }
+
+    @Test
+    void theServerEndsTheTransactionOfAHolderThatHangsBeyondItsLease() throws Exception { // E13
+        Lease lease = locks.acquire(request).blockOptional(PATIENCE).orElseThrow();
+        Lease brief = remaining(lease, Duration.ofSeconds(1));
+        CountDownLatch written = new CountDownLatch(1);
+        CountDownLatch resumed = new CountDownLatch(1);
+        Future<String> result =
+                Threads.PLATFORM.start(() -> blocking.withoutInterruptOnLoss().withLease(brief, same -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        add(connection);
+                        written.countDown();
+                        resumed.await();
+                        connection.commit();
+                        return "sold";
+                    }
+                }));
+        written.await();
+        lose(lease);
+
+        Writer.AUTO_COMMIT.add(pool, resource); // waits for the holder's row lock
+        resumed.countDown();
+
+        assertThatThrownBy(result::get).cause().isInstanceOf(LeaseLostException.class);
+        assertThat(amount()).isOne();
+    }
+
+    @Test
+    void aLiveHolderSendsKeepAlives() throws Exception { // E13
+        TcpProxy proxy = useProxy();
+        Lease lease = locks.acquire(request).blockOptional(PATIENCE).orElseThrow();
+        blocking.withLease(remaining(lease, Duration.ofSeconds(9)), same -> {
+            try (Connection connection = fenced.getConnection()) {
+                connection.setAutoCommit(false);
+                add(connection);
+                proxy.whenReplyBytes(proxy.replyBytes() + 1).block(PATIENCE);
+                connection.commit();
+                return "sold";
+            }
+        });
+
+        assertThat(amount()).isOne();
+    }
+
+    /** Returns a lease that claims to expire soon, and still ends only when the test says so. */
+    private static Lease remaining(Lease lease, Duration time) {
+        return (Lease) Proxy.newProxyInstance(
+                Lease.class.getClassLoader(), new Class<?>[] {Lease.class}, (self, method, arguments) -> {
+                    if (method.isDefault()) {
+                        return InvocationHandler.invokeDefault(self, method, arguments);
+                    }
+                    boolean isClaim = method.getName().equals("remaining") && lease.isValid();
+                    return isClaim ? time : method.invoke(lease, arguments);
+                });
+    }
+
+    @Test
+    void theAcquireAfterARejectedAdvanceAsksForAHigherToken() throws SQLException { // D4
+        guard.advance(resource, Database.token(1L << 61)).block(PATIENCE);
+        BlockingLockClient.Action<SQLException> work = lease -> Writer.TRANSACTION.add(fenced, resource);
+
+        assertThatThrownBy(() -> blocking.runWithLock(request, work)).isInstanceOf(StaleTokenException.class);
+        blocking.runWithLock(request, work);
+
+        assertThat(amount()).isOne();
+    }
+
+    @Test
+    void anEnforcedTableAcceptsOnlyTheHolderAndAnInnerTransactionDoesNotWait() throws SQLException { // E17, W3
+        String table = "t_" + UUID.randomUUID().toString().replace("-", "");
+        database.execute("CREATE TABLE " + table + " (id " + database.textType() + ")");
+        JdbcFencingGuard.create(driver.connections(database.owner(), database.host(), database.port(), Map.of()))
+                .enforce(table, "id");
+        String insert = "INSERT INTO " + table + " VALUES ('" + resource + "')";
+        JdbcTemplate jdbc = new JdbcTemplate(fenced);
+        assertThatThrownBy(() -> jdbc.update(insert)).isInstanceOf(RuntimeException.class);
+
+        blocking.runWithLock(request, lease -> {
+            jdbc.update(insert);
+            try (Connection outer = fenced.getConnection()) {
+                outer.setAutoCommit(false);
+                outer.createStatement().execute(insert);
+                Writer.TRANSACTION.add(fenced, resource);
+                outer.commit();
+            }
+            overtake(lease);
+            assertThatThrownBy(() -> jdbc.update(insert)).hasStackTraceContaining("is stale");
+        });
+
+        assertThat(database.number("SELECT count(*) FROM " + table)).isEqualTo(2);
+        assertThat(amount()).isOne();
+    }
+
+    @Test
+    void ignoresALeaseOfAnotherGuard() throws SQLException { // W3
+        JdbcFencingGuard other = JdbcFencingGuard.create(fenced);
+        blocking.fencedOnlyBy(other).runWithLock(request, lease -> read());
+        assertThat(database.highest(resource)).isZero();
+
+        blocking.fencedOnlyBy(guard).runWithLock(request, lease -> read());
+        assertThat(database.highest(resource)).isPositive();
+    }
+
+    @Test
+    void writesOnceWithATokenOnTheCallersThread() throws SQLException { // E1, E22
+        FencingToken token = Database.token(7);
+        JdbcFencingGuard.Work<Thread> work = connection -> {
+            add(connection);
+            return Thread.currentThread();
+        };
+        guard.createSchema();
+        guard.verifySchema();
+
+        assertThat(guard.writeOnce(resource, token, "pay", work)).containsSame(Thread.currentThread());
+        assertThat(guard.writeOnce(resource, token, "pay", work)).isEmpty();
+        assertThatThrownBy(() -> guard.write(resource, Database.token(6), work))
+                .isInstanceOf(StaleTokenException.class);
+        assertThatThrownBy(() -> guard.write(resource, token, connection -> {
+                    add(connection);
+                    return connection.createStatement().execute("SELECT missing FROM balance");
+                }))
+                .isInstanceOf(SQLException.class);
+        Connection kept = guard.write(resource, token, connection -> connection);
+        assertThatThrownBy(() -> add(kept)).hasMessageContaining("the work has ended");
+        assertThat(amount()).isOne();
+    }
+
+    @Test
+    void aWriteInAutoCommitReturnsItsRowsDespiteAFetchSize() throws SQLException {
+        blocking.runWithLock(request, lease -> {
+            try (Connection connection = fenced.getConnection();
+                    Statement statement = connection.createStatement()) {
+                statement.setFetchSize(1);
+                ResultSet rows = statement.executeQuery("SELECT abs(1) UNION ALL SELECT 2 UNION ALL SELECT 3");
+
+                assertThat(List.of(rows.next(), rows.next(), rows.next(), rows.next()))
+                        .containsExactly(true, true, true, false);
+                assertThat(statement.getFetchSize()).isOne();
+            }
+        });
+    }
+
+    @Test
+    void aJpaTransactionCostsOneRoundTripMoreWithItsAdvance() { // W4
+        TcpProxy proxy = useProxy();
+        try (EntityManagerFactory plain = Writer.entities(pool);
+                EntityManagerFactory guarded = Writer.entities(fenced)) {
+            int expected = driver == Driver.POSTGRESQL ? 3 : 5;
+            int unfenced = roundTrips(proxy, expected, () -> Writer.addWith(plain, resource));
+            int withoutLock = roundTrips(proxy, unfenced, () -> Writer.addWith(guarded, resource));
+            int underLock = roundTrips(
+                    proxy,
+                    unfenced + 1,
+                    () -> blocking.runWithLock(request, lease -> Writer.addWith(guarded, resource)));
+
+            System.out.println("round trips of a JPA transaction on " + driver + ": " + unfenced + ", " + underLock);
+            assertThat(unfenced).isGreaterThanOrEqualTo(expected);
+            assertThat(withoutLock).isEqualTo(unfenced);
+            assertThat(underLock).isLessThanOrEqualTo(unfenced + 1);
+            assertThat(database.highest(resource)).isEqualTo(store.lastToken(resource));
+        }
+    }
+
+    private static int roundTrips(TcpProxy proxy, int enough, Runnable call) {
+        return new RoundTrips(proxy)
+                .fewest(enough, () -> Mono.fromRunnable(call).subscribeOn(Schedulers.boundedElastic()));
+    }
+}

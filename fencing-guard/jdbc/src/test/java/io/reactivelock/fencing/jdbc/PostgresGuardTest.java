@@ -1,0 +1,222 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.fencing.r2dbc.AdvanceContract;
+import io.reactivelock.fencing.r2dbc.BulkAdvanceContract;
+import io.reactivelock.fencing.r2dbc.CheckContract;
+import io.reactivelock.fencing.r2dbc.ConnectionsContract;
+import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.fencing.r2dbc.DurabilityContract;
+import io.reactivelock.fencing.r2dbc.EnforceContract;
+import io.reactivelock.fencing.r2dbc.FailoverContract;
+import io.reactivelock.fencing.r2dbc.FaultsContract;
+import io.reactivelock.fencing.r2dbc.FenceOffContract;
+import io.reactivelock.fencing.r2dbc.FenceRowsContract;
+import io.reactivelock.fencing.r2dbc.ForeignTransactionContract;
+import io.reactivelock.fencing.r2dbc.GuardObserverContract;
+import io.reactivelock.fencing.r2dbc.GuardPair;
+import io.reactivelock.fencing.r2dbc.GuardUpgradeContract;
+import io.reactivelock.fencing.r2dbc.HandleContract;
+import io.reactivelock.fencing.r2dbc.HostileSchema;
+import io.reactivelock.fencing.r2dbc.LateWorkContract;
+import io.reactivelock.fencing.r2dbc.OutcomesContract;
+import io.reactivelock.fencing.r2dbc.RaceContract;
+import io.reactivelock.fencing.r2dbc.RoundTripContract;
+import io.reactivelock.fencing.r2dbc.RowFenceContract;
+import io.reactivelock.fencing.r2dbc.RunOnceContract;
+import io.reactivelock.fencing.r2dbc.SchemaRightsContract;
+import io.reactivelock.fencing.r2dbc.UpdateContract;
+import io.reactivelock.fencing.r2dbc.VerifySchemaContract;
+import io.reactivelock.fencing.r2dbc.WithLockContract;
+import io.reactivelock.fencing.r2dbc.WriteContract;
+import io.reactivelock.fencing.r2dbc.WriteOnceContract;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+
+/** The contracts on PostgreSQL's driver. Those that concern SQL run in sessions that see a hostile schema. */
+@Tag("nightly")
+class PostgresGuardTest {
+    private final GuardPair<Database> plain = new GuardPair<>(Database.shared(), Driver.POSTGRESQL::subject);
+    private final GuardPair<Database> hostile = new GuardPair<>(plain.database(), HostileSchema.around(plain.driver()));
+
+    @Nested
+    class Advances extends AdvanceContract.OnPostgres {
+        Advances() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class BulkAdvances extends BulkAdvanceContract.OnPostgres {
+        BulkAdvances() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class FencedOffTokens extends FenceOffContract.OnPostgres {
+        FencedOffTokens() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class Checks extends CheckContract.OnPostgres {
+        Checks() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class Writes extends WriteContract.OnPostgres {
+        Writes() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class OneTimeWrites extends WriteOnceContract<Database> {
+        OneTimeWrites() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class Updates extends UpdateContract.OnPostgres {
+        Updates() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class Locks extends WithLockContract.OnPostgres {
+        Locks() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Observers extends GuardObserverContract<Database> {
+        Observers() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Borrows extends ConnectionsContract<Database> {
+        Borrows() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Schemas extends VerifySchemaContract.OnPostgres {
+        Schemas() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class Faults extends FaultsContract.OnPostgres {
+        Faults() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Outcomes extends OutcomesContract.OnPostgres {
+        Outcomes() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class FencesInRows extends RowFenceContract.OnPostgres {
+        FencesInRows() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class EnforcedTables extends EnforceContract.OnPostgres {
+        EnforcedTables() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class ForeignTransactions extends ForeignTransactionContract<Database> {
+        ForeignTransactions() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class LateWork extends LateWorkContract<Database> {
+        LateWork() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class OneTimeOperations extends RunOnceContract<Database> {
+        OneTimeOperations() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Races extends RaceContract<Database> {
+        Races() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class RoundTrips extends RoundTripContract<Database> {
+        RoundTrips() {
+            super(plain, new Limits(1, 1, 3, 3, 4));
+        }
+    }
+
+    @Nested
+    class Upgrades extends GuardUpgradeContract {
+        Upgrades() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Standbys extends DurabilityContract {
+        Standbys() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Failovers extends FailoverContract {
+        Failovers() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class FenceRows extends FenceRowsContract {
+        FenceRows() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class SchemaRights extends SchemaRightsContract {
+        SchemaRights() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class Handles extends HandleContract<Database> {
+        Handles() {
+            super(plain);
+        }
+    }
+}
