@@ -1,5 +1,6 @@
 package io.reactivelock.shedlock;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
@@ -8,6 +9,7 @@ import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardOptions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +55,20 @@ final class JobLeases {
 
     BlockingLockClient client(JobTerms terms, @Nullable FencingGuard guard) {
         BlockingLockClient client = terms.interrupts() ? blocking : blocking.withoutInterruptOnLoss();
-        return guard == null ? client : client.guard(guard);
+        return guard == null ? client : client.guard(new OwnAdvance(guard));
+    }
+
+    /** Keeps a grant from advancing the fence, because Spring checks only the leases that the guard has advanced. */
+    private record OwnAdvance(FencingGuard guard) implements FencingGuard {
+        @Override
+        public Mono<Void> advance(String resource, FencingToken token) {
+            return guard.advance(resource, token);
+        }
+
+        @Override
+        public FencingGuardOptions options() {
+            return guard.options();
+        }
     }
 
     /** Returns empty if the lock is held. */

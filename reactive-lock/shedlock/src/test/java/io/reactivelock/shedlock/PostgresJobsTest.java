@@ -18,6 +18,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -26,8 +27,10 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.Optional;
 import javax.sql.DataSource;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -118,6 +121,27 @@ class PostgresJobsTest {
             write.execute(entry());
             connection.commit();
         }
+    }
+
+    @Test
+    @DisplayName("W3: a fenced DataSource checks a job's writes, but not those of the old provider")
+    void fencedDataSource() {
+        JdbcFencingGuard overJdbc = JdbcFencingGuard.create(jdbc, PATIENT);
+        JdbcTemplate fenced = new JdbcTemplate(overJdbc.dataSource());
+        SimpleLock run = provider.alsoLock(new JdbcTemplateLockProvider(fenced))
+                .lock(new LockConfiguration(ClockProvider.now(), name, Duration.ofHours(1), Duration.ZERO))
+                .orElseThrow();
+        long token = ReactiveLockProvider.currentLease().token().value();
+        assertThat(database.highest(name)).isZero();
+
+        fenced.update(entry());
+        guard.advance(name, Database.token(token + 1)).block(PATIENCE);
+        assertThatThrownBy(() -> fenced.update(entry())).hasStackTraceContaining("is stale");
+        run.extend(Duration.ofHours(1), Duration.ZERO).orElseThrow().unlock();
+
+        fenced.update(entry());
+        assertThat(database.number("SELECT count(*) FROM log WHERE resource = '" + name + "'"))
+                .isEqualTo(2);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
+import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.lang.reflect.InvocationHandler;
@@ -58,6 +59,11 @@ abstract class ConnectionHandle {
                         && Proxy.getInvocationHandler(connection) instanceof OfConnection own
                 ? own.handle()
                 : null;
+    }
+
+    /** A close is never refused. It can use the network, so no interrupt may reach it. */
+    private static @Nullable Object closing(Call<?> call) throws SQLException {
+        return ThreadLeases.<@Nullable Object, SQLException>shielded(null, call::run);
     }
 
     private abstract class StandIn implements InvocationHandler {
@@ -186,6 +192,7 @@ abstract class ConnectionHandle {
                     yield call.run();
                 }
                 case "getMoreResults", "getMetaData", "getParameterMetaData" -> pass(call);
+                case "close" -> closing(call);
                 default -> call.run();
             };
             return value instanceof ResultSet rows
@@ -225,6 +232,7 @@ abstract class ConnectionHandle {
                 // the query names the table, which may be an enforced one
                 case "insertRow", "updateRow", "deleteRow" -> execute(null, List.of("UPDATE " + query), call);
                 case "next", "refreshRow" -> pass(call);
+                case "close" -> closing(call);
                 default -> call.run();
             };
         }

@@ -13,7 +13,6 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -45,12 +44,14 @@ final class JdbcSession implements SqlSession<JdbcSession> {
     private final Lock wire = new ReentrantLock();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger pending = new AtomicInteger();
-    private final AtomicBoolean isSevered = new AtomicBoolean();
+    private final Mono<Boolean> discarded =
+            JdbcCalls.on(JdbcCalls.THREADS, this::severAndClose).cache();
 
     /** A copy, because the driver's own method waits for a running statement. */
     private volatile State state = State.UNKNOWN;
 
     private volatile @Nullable Connection lent;
+    private volatile boolean isSevered;
 
     // Guarded by wire
     private boolean wasAutoCommit = true;
@@ -231,14 +232,13 @@ final class JdbcSession implements SqlSession<JdbcSession> {
     /** JDBC connects only through the pool, so this session makes room there. */
     @Override
     public Mono<SqlSession<JdbcSession>> second() {
-        return Mono.fromRunnable(this::discard).then(pool.borrow());
+        return discard().then(pool.borrow());
     }
 
     @Override
     public void close(boolean isUnusable, Context context, Runnable then) {
-        if (isUnusable || isSevered.get()) {
-            discard();
-            then.run();
+        if (isUnusable || isSevered) {
+            discard().subscribe(null, null, then);
             return;
         }
         inTurn(() -> {
@@ -248,21 +248,25 @@ final class JdbcSession implements SqlSession<JdbcSession> {
                     }
                     jdbc.close();
                 })
-                .doOnError(e -> discard())
-                .onErrorComplete()
+                .onErrorResume(e -> discard())
                 .subscribe(null, null, then);
     }
 
-    private void discard() {
-        if (!isSevered.getAndSet(true)) {
-            JdbcCalls.THREADS.execute(() -> {
-                sever();
-                quietly(() -> locked(() -> {
-                    jdbc.close();
-                    return true;
-                }));
-            });
-        }
+    /** Waits for the pool, because Hikari opens no connection for a borrower that came before the eviction. */
+    private Mono<Void> discard() {
+        return discarded
+                .doFirst(() -> isSevered = true)
+                .then()
+                .timeout(pool.options().replyTimeout(), Mono.empty());
+    }
+
+    private boolean severAndClose() {
+        sever();
+        quietly(() -> locked(() -> {
+            jdbc.close();
+            return true;
+        }));
+        return true;
     }
 
     /** Ends the connection for good, without waiting for a running statement. (G10) */

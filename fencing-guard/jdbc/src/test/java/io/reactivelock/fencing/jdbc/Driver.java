@@ -10,11 +10,15 @@ import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.testservers.MySqlDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A JDBC driver, with its connections to the database of a test. */
@@ -30,10 +34,58 @@ enum Driver {
 
     GuardSubject subject(GuardDatabase database, String host, int port, int size, Map<String, String> settings) {
         DataSource connections = connections(database, host, port, settings);
-        return new JdbcSubject(database, connections, pool(connections, size, true), FencingGuardOptions.defaults());
+        return new JdbcSubject(database, connections, impatient(connections, size), FencingGuardOptions.defaults());
+    }
+
+    /** Returns a pool that reports a failure to connect at once. Hikari would try again until the guard gives up. */
+    private static HikariDataSource impatient(DataSource connections, int size) {
+        Map<Thread, Optional<SQLException>> waiters = new ConcurrentHashMap<>();
+        DataSource reporting = new DelegatingDataSource(connections) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                List<Thread> earlier = List.copyOf(waiters.keySet());
+                try {
+                    return super.getConnection();
+                } catch (SQLException e) {
+                    earlier.forEach(waiter -> waiters.computeIfPresent(waiter, (thread, none) -> {
+                        thread.interrupt();
+                        return Optional.of(e);
+                    }));
+                    throw e;
+                }
+            }
+        };
+        HikariConfig config = config(reporting, size, true);
+        config.setConnectionTimeout(250);
+        return new HikariDataSource(config) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                waiters.put(Thread.currentThread(), Optional.empty());
+                try {
+                    while (true) {
+                        try {
+                            return super.getConnection();
+                        } catch (SQLException e) {
+                            // a pool without a minimum replaces an evicted connection only for a new request
+                            Optional<SQLException> refusal = waiters.get(Thread.currentThread());
+                            if (refusal.isPresent() || !(e instanceof SQLTransientConnectionException)) {
+                                throw refusal.orElse(e);
+                            }
+                        }
+                    }
+                } finally {
+                    waiters.remove(Thread.currentThread());
+                    Thread.interrupted();
+                }
+            }
+        };
     }
 
     static HikariDataSource pool(DataSource connections, int size, boolean autoCommit) {
+        return new HikariDataSource(config(connections, size, autoCommit));
+    }
+
+    private static HikariConfig config(DataSource connections, int size, boolean autoCommit) {
         HikariConfig config = new HikariConfig();
         config.setDataSource(connections);
         config.setMinimumIdle(0);
@@ -42,7 +94,7 @@ enum Driver {
         config.setInitializationFailTimeout(-1);
         config.setConnectionTimeout(Database.PATIENCE.toMillis());
         config.setValidationTimeout(Database.PATIENCE.toMillis() / 2);
-        return new HikariDataSource(config);
+        return config;
     }
 
     DataSource connections(GuardDatabase database, String host, int port, Map<String, String> settings) {

@@ -292,29 +292,20 @@ final class JdbcSubject implements GuardSubject {
                     .then();
         }
 
-        /** Turning auto-commit off is no begin inside a transaction. Only a change of the mode is. */
+        /** JDBC has no begin. A change of the mode would be one in the work, but would last beyond a transaction. */
         @Override
         public Mono<Void> begin() {
-            return step(() -> {
-                jdbc.setAutoCommit(true);
-                jdbc.setAutoCommit(false);
-            });
+            return isLent ? step(() -> jdbc.setAutoCommit(true)) : run("START TRANSACTION");
         }
 
         @Override
         public Mono<Void> commit() {
-            return step(() -> {
-                jdbc.commit();
-                jdbc.setAutoCommit(true);
-            });
+            return isLent ? step(jdbc::commit) : run("COMMIT");
         }
 
         @Override
         public Mono<Void> rollback() {
-            return step(() -> {
-                jdbc.rollback();
-                jdbc.setAutoCommit(true);
-            });
+            return isLent ? step(jdbc::rollback) : run("ROLLBACK");
         }
 
         @Override

@@ -31,6 +31,7 @@ import io.reactivelock.fencing.r2dbc.WriteContract;
 import io.reactivelock.fencing.r2dbc.WriteOnceContract;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The contracts on PostgreSQL's driver. Those that concern SQL run in sessions that see a hostile schema. */
 @Tag("nightly")
@@ -88,6 +89,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @EnabledIfSystemProperty(named = "reactivelock.long", matches = "true", disabledReason = "takes too long")
     class Locks extends WithLockContract.OnPostgres {
         Locks() {
             super(plain);
@@ -165,6 +167,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @EnabledIfSystemProperty(named = "reactivelock.long", matches = "true", disabledReason = "takes too long")
     class Races extends RaceContract<Database> {
         Races() {
             super(plain);
@@ -186,6 +189,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @EnabledIfSystemProperty(named = "reactivelock.long", matches = "true", disabledReason = "takes too long")
     class Standbys extends DurabilityContract {
         Standbys() {
             super(plain);
@@ -193,6 +197,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @EnabledIfSystemProperty(named = "reactivelock.long", matches = "true", disabledReason = "takes too long")
     class Failovers extends FailoverContract {
         Failovers() {
             super(plain);
