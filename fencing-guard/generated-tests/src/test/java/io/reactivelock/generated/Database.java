@@ -1,5 +1,7 @@
 package io.reactivelock.generated;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.ConnectionFactories;
@@ -20,6 +22,7 @@ import io.vertx.pgclient.PgConnectOptions;
 import io.vertx.sqlclient.ClientBuilder;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.PoolOptions;
+import java.net.URLEncoder;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -37,12 +40,19 @@ public final class Database implements AutoCloseable {
     private final Pair pair;
     private final Connection inspector;
     private final String r2dbcUrl;
+    private final String jdbcUrl;
     private final Supplier<ClientBuilder<Pool>> vertxClient;
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
 
-    private Database(Pair pair, Connection inspector, String r2dbcUrl, Supplier<ClientBuilder<Pool>> vertxClient) {
+    private Database(
+            Pair pair,
+            Connection inspector,
+            String jdbcUrl,
+            String r2dbcUrl,
+            Supplier<ClientBuilder<Pool>> vertxClient) {
         this.pair = pair;
         this.inspector = inspector;
+        this.jdbcUrl = jdbcUrl;
         this.r2dbcUrl = r2dbcUrl;
         this.vertxClient = vertxClient;
     }
@@ -65,12 +75,13 @@ public final class Database implements AutoCloseable {
                 .setUser(server.username())
                 .setPassword(server.password())
                 .addProperty("search_path", schema);
+        String jdbcUrl = "jdbc:postgresql://" + address + "?currentSchema=" + schema + "&user="
+                + URLEncoder.encode(server.username(), UTF_8) + "&password="
+                + URLEncoder.encode(server.password(), UTF_8);
         Database database = new Database(
                 pair,
-                DriverManager.getConnection(
-                        "jdbc:postgresql://" + address + "?currentSchema=" + schema,
-                        server.username(),
-                        server.password()),
+                DriverManager.getConnection(jdbcUrl),
+                jdbcUrl,
                 // by default, the driver keeps every statement prepared, and a long run has millions
                 server.r2dbcUrl() + (server.r2dbcUrl().contains("?") ? "&" : "?") + "schema=" + schema
                         + "&preparedStatementCacheQueries=256",
@@ -84,6 +95,9 @@ public final class Database implements AutoCloseable {
         return new Database(
                 pair,
                 database.connect(),
+                pair.driver().startsWith("mysql-connector-j")
+                        ? database.jdbcUrl().replace("jdbc:mariadb:", "jdbc:mysql:") + "&sslMode=DISABLED"
+                        : database.jdbcUrl(),
                 pair.driver().equals("r2dbc-mysql") ? database.r2dbcMysqlUrl() : database.r2dbcMariadbUrl(),
                 // by default, Vert.x 5.2 leaks a socket whenever it falls back from an untrusted certificate
                 () -> MySQLBuilder.pool()
@@ -93,6 +107,10 @@ public final class Database implements AutoCloseable {
 
     public Pair pair() {
         return pair;
+    }
+
+    public String jdbcUrl() {
+        return jdbcUrl;
     }
 
     public Vertx vertx() {

@@ -19,12 +19,29 @@ public record Pair(Server server, String driver) {
             new Pair(Server.MYSQL, "r2dbc-mysql"),
             new Pair(Server.MYSQL, "vertx-mysql-client"));
 
+    /** These pairs run only programs, so they share their seeds with the others. */
+    public static final List<Pair> JDBC = List.of(
+            new Pair(Server.POSTGRESQL, "postgresql"),
+            new Pair(Server.POSTGRESQL, "postgresql on virtual threads"),
+            new Pair(Server.MARIADB, "mariadb-java-client"),
+            new Pair(Server.MARIADB, "mariadb-java-client on virtual threads"),
+            new Pair(Server.MYSQL, "mysql-connector-j"),
+            new Pair(Server.MYSQL, "mysql-connector-j on virtual threads"));
+
     public static Stream<Pair> of(Server server) {
         return ALL.stream().filter(pair -> pair.server == server);
     }
 
     public boolean isPostgres() {
         return server == Server.POSTGRESQL;
+    }
+
+    public boolean hasVirtualThreads() {
+        return driver.endsWith("virtual threads");
+    }
+
+    int position() {
+        return Math.max(ALL.indexOf(this), JDBC.indexOf(this));
     }
 
     public boolean isVertx() {

@@ -33,7 +33,7 @@ public record Seeds(long first, long count, Duration limit) {
         long start = System.nanoTime();
         int pairs = Pair.ALL.size();
         return LongStream.iterate(
-                first + Math.floorMod(Pair.ALL.indexOf(pair) - first, pairs),
+                first + Math.floorMod(pair.position() - first, pairs),
                 seed -> seed < first + count && System.nanoTime() - start < limit.toNanos(),
                 seed -> seed + pairs);
     }

@@ -1,0 +1,14 @@
+package io.reactivelock.generated.programs;
+
+import io.reactivelock.generated.Server;
+import io.reactivelock.testservers.PostgresExtension;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class JdbcPostgresProgramsTest extends JdbcPrograms {
+    @RegisterExtension
+    static final PostgresExtension SERVER = new PostgresExtension();
+
+    JdbcPostgresProgramsTest() {
+        super(Server.POSTGRESQL);
+    }
+}
