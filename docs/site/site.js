@@ -7,7 +7,7 @@ const docs = (...names) => names.map((name) => `docs/${name}.md`)
 
 // The order of the sidebar and of llms.txt. Other pages in the root folder and in docs/ are added to "Project".
 const CONTENTS = {
-  Start: ['README.md', ...docs('choosing', 'locks', 'coming-from', 'testing', 'troubleshooting')],
+  Start: ['README.md', ...docs('choosing', 'locks', 'blocking', 'coming-from', 'testing', 'troubleshooting')],
   Recipes: docs('jobs', 'shedlock', 'leader-election', 'several-locks', 'permits', 'one-database', 'inbox', 'idempotency'),
   Fencing: docs('fencing', 'fence-operations', 'fencing-mysql', 'fencing-other-stores'),
   Frameworks: [

@@ -1,0 +1,17 @@
+import io.reactivelock.*;
+import io.reactivelock.blocking.*;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import javax.sql.DataSource;
+
+abstract class Preamble {
+    DataSource hikari;
+    DataSource fenced;
+    LockClient locks;
+    BlockingLockClient blocking;
+    LockRequest request;
+    String sku;
+
+    abstract void ship(FencingToken token);
+}
