@@ -81,6 +81,7 @@ abstract class ConnectionHandle {
         }
 
         @Override
+        @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
         public final @Nullable Object invoke(Object self, Method method, @Nullable Object @Nullable [] arguments)
                 throws SQLException {
             Object first = arguments == null ? null : arguments[0];

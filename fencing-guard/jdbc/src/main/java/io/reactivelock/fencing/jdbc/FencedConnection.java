@@ -69,6 +69,7 @@ final class FencedConnection extends ConnectionHandle {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
     Object execute(@Nullable Statement running, List<String> sql, Call<?> call) throws SQLException {
         return pass(() -> {
@@ -80,6 +81,7 @@ final class FencedConnection extends ConnectionHandle {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
     Object join(boolean exposes, Call<?> call) throws SQLException {
         return pass(() -> {
@@ -197,6 +199,7 @@ final class FencedConnection extends ConnectionHandle {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
     Object control(String method, @Nullable Object argument, Call<?> call) throws SQLException {
         return pass(() -> {

@@ -75,7 +75,10 @@ final class StatementCancel {
 
     private void end() {
         turn.lock();
-        hasEnded = true;
-        turn.unlock();
+        try {
+            hasEnded = true;
+        } finally {
+            turn.unlock();
+        }
     }
 }
