@@ -24,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
@@ -48,7 +49,7 @@ class BlockingLockClientTest {
     private static void loseAndAwaitInterrupt(Lease lease) {
         lease.holdAtMostFor(Duration.ZERO);
         while (!Thread.currentThread().isInterrupted()) {
-            Thread.yield();
+            LockSupport.park();
         }
     }
 
