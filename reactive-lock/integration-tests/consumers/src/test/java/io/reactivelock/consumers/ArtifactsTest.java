@@ -34,6 +34,7 @@ class ArtifactsTest {
             "reactive-lock-kotlin",
             "reactive-lock-sql",
             "fencing-guard-protocol",
+            "fencing-guard-jdbc",
             "fencing-guard-mutiny",
             "reactive-lock-blocking",
             "reactive-lock-spring-boot-autoconfigure",

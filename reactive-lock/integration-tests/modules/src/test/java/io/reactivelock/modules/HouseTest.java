@@ -40,6 +40,8 @@ class HouseTest {
             DRIVERS,
             "fencing-guard-protocol",
             DRIVERS,
+            "fencing-guard-jdbc",
+            DRIVERS,
             "vertx-adapter",
             DRIVERS,
             "vertx-adapter-pg-guard",
