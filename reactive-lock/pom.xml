@@ -30,6 +30,7 @@
     <module>backends/quorum</module>
     <module>backends/azure-blob</module>
     <module>backends/sqlserver</module>
+    <module>jdbc</module>
     <module>recipes</module>
     <module>operate</module>
     <module>shedlock</module>

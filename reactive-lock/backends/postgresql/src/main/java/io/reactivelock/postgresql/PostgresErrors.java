@@ -1,6 +1,6 @@
 package io.reactivelock.postgresql;
 
-import io.r2dbc.postgresql.api.PostgresqlException;
+import io.reactivelock.sql.internal.PostgresDrivers;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.LockBackendException;
@@ -185,9 +185,9 @@ final class PostgresErrors {
 
     /** A standby cannot plan a read of the unlogged waiters, and reports "feature not supported". */
     private static boolean isUnloggedOnStandby(Throwable error) {
-        return error instanceof PostgresqlException known
-                && known.getErrorDetails().getCode().equals("0A000")
-                && known.getErrorDetails().getRoutine().orElse("").equals("get_relation_info");
+        return error instanceof R2dbcException answer
+                && "0A000".equals(answer.getSqlState())
+                && PostgresDrivers.routine(error).orElse("").equals("get_relation_info");
     }
 
     private static LockBackendException failed(String what, Kind kind, String hint, Throwable error) {

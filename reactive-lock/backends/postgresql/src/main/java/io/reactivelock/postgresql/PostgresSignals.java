@@ -1,16 +1,14 @@
 package io.reactivelock.postgresql;
 
-import io.r2dbc.postgresql.api.Notification;
-import io.r2dbc.postgresql.api.PostgresqlConnection;
+import java.util.Optional;
+import io.reactivelock.sql.internal.PostgresDrivers;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendCall;
-import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.publisher.Flux;
@@ -59,15 +57,15 @@ final class PostgresSignals {
     }
 
     private Flux<WaitSignal> listen(Connection connection) {
-        if (!(PooledConnections.bare(connection) instanceof PostgresqlConnection session)) {
+        Optional<Flux<String>> notifications = PostgresDrivers.notifications(connection, channel);
+        if (notifications.isEmpty()) {
             hearsNothing();
             return Flux.<WaitSignal>just(new WaitSignal.Recheck()).concatWith(Flux.never());
         }
         AtomicBoolean heard = new AtomicBoolean();
-        Flux<WaitSignal> signals = session.getNotifications()
-                .onBackpressureBuffer()
-                .filter(notification -> notification.getName().equals(channel))
-                .concatMap(notification -> read(notification, heard))
+        Flux<WaitSignal> signals = notifications
+                .get()
+                .concatMap(message -> read(message, heard))
                 .concatWith(Mono.error(() -> new IllegalStateException("the connection was closed")));
         return connections
                 .onDedicated(connection, LockCalls.listen(channel))
@@ -110,8 +108,7 @@ final class PostgresSignals {
     }
 
     /** Parses a notification from {@code reactive_lock.sql} or from {@link #probe}. */
-    private Mono<WaitSignal> read(Notification notification, AtomicBoolean heard) {
-        String message = Objects.requireNonNullElse(notification.getParameter(), "");
+    private Mono<WaitSignal> read(String message, AtomicBoolean heard) {
         if (message.isEmpty()) {
             heard.set(true);
             deaf = false;

@@ -42,6 +42,9 @@ public final class MySqlDrivers {
     /** Returns the session id in the server's greeting, or -1. A proxy that understands SQL sends an id of its own. */
     public static long greetedId(Connection connection) {
         Connection bare = PooledConnections.bare(connection);
+        if (bare instanceof BridgedConnection bridged) {
+            return bridged.greetedId();
+        }
         return ofField(bare, "client", "getContext")
                 .flatMap(context -> call(context.getClass(), context, "getConnectionId"))
                 .or(() -> call(bare.getClass(), bare, "getThreadId"))

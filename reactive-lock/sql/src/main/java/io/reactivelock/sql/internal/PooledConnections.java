@@ -1,6 +1,5 @@
 package io.reactivelock.sql.internal;
 
-import io.r2dbc.postgresql.api.PostgresqlConnection;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Wrapped;
@@ -32,7 +31,7 @@ public final class PooledConnections {
 
     /** Interrupts a statement on PostgreSQL. If a wrapper hides the driver, the statement ends by itself. */
     public static Mono<Void> cancelRequest(Connection connection) {
-        return bare(connection) instanceof PostgresqlConnection driver ? driver.cancelRequest() : Mono.empty();
+        return PostgresDrivers.cancelRequest(bare(connection));
     }
 
     /** Returns a connection to its pool, or {@linkplain #discard discards} it, and then runs the callback. */

@@ -1,9 +1,6 @@
 package io.reactivelock.sql.internal;
 
-import io.r2dbc.postgresql.api.ErrorDetails;
-import io.r2dbc.postgresql.api.PostgresqlException;
 import io.r2dbc.spi.Result;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +16,7 @@ public final class PostgresMessages {
 
     /** The severity decides, because a notice can have any SQLSTATE. Only a proxy or a wrapper leaves it out. */
     public static boolean isError(Result.Message message) {
-        String severity =
-                details(message).map(ErrorDetails::getSeverityNonLocalized).orElse(null);
+        String severity = PostgresDrivers.severity(message.exception()).orElse(null);
         return severity == null
                 ? !HARMLESS.matcher(String.valueOf(message.sqlState())).matches()
                 : ERRORS.contains(severity);
@@ -28,12 +24,6 @@ public final class PostgresMessages {
 
     /** Returns the server's function that raised the message, if the driver shows it. */
     public static @Nullable String routine(Result.Message message) {
-        return details(message).flatMap(ErrorDetails::getRoutine).orElse(null);
-    }
-
-    private static Optional<ErrorDetails> details(Result.Message message) {
-        return message.exception() instanceof PostgresqlException known
-                ? Optional.of(known.getErrorDetails())
-                : Optional.empty();
+        return PostgresDrivers.routine(message.exception()).orElse(null);
     }
 }

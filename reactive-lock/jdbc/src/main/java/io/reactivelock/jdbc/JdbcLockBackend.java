@@ -1,0 +1,219 @@
+package io.reactivelock.jdbc;
+
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.mysql.MySqlLockBackend;
+import io.reactivelock.postgresql.PostgresLockBackend;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.Consistency;
+import io.reactivelock.spi.LeaseTimes;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LockNotes;
+import io.reactivelock.spi.LossSignals;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.spi.WaitQueue;
+import io.reactivelock.sql.internal.BackendCall;
+import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.SqlValues;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import javax.sql.DataSource;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * A lock backend for a {@code DataSource} of PostgreSQL, MySQL or MariaDB.
+ *
+ * <pre>{@code
+ * JdbcLockBackend backend = JdbcLockBackend.create(dataSource);
+ * backend.createSchema().block(); // or use a migration tool
+ * LockClient locks = LockClient.create(backend);
+ * }</pre>
+ *
+ * <p>It runs {@link PostgresLockBackend} or {@link MySqlLockBackend} on JDBC, so their clients share its locks, and
+ * their guarantees apply.
+ *
+ * <p>The backend keeps connections of its own, because threads that wait for a lock can exhaust the application's pool.
+ * With HikariCP, it opens up to six beside the pool, with the pool's settings. From any other {@code DataSource}, it
+ * takes up to three and keeps them until {@link #close()}.
+ *
+ * <p>Each connection blocks a thread of its own. Results arrive on Reactor's parallel scheduler; do not block it. This
+ * class is thread-safe.
+ *
+ * <p>See {@code docs/stores/jdbc.md}.
+ */
+public final class JdbcLockBackend implements LockBackend {
+    private final Source source;
+    private final Database database;
+    private final BackendTimes times;
+    private final boolean polls;
+    private final SessionPool sessions;
+    private final LockBackend locks;
+    private final Mono<Void> createSchema;
+
+    private JdbcLockBackend(Source source, Database database, BackendTimes times, boolean polls) {
+        this.source = source;
+        this.database = database;
+        this.times = times;
+        this.polls = polls;
+        this.sessions = new SessionPool(source, database, times.replyTimeout());
+        if (database == Database.POSTGRESQL) {
+            PostgresLockBackend postgres = PostgresLockBackend.create(sessions)
+                    .claimTime(times.claimTime())
+                    .replyTimeout(times.replyTimeout());
+            this.locks = postgres;
+            this.createSchema = postgres.createSchema();
+        } else {
+            MySqlLockBackend mysql = MySqlLockBackend.create(sessions)
+                    .claimTime(times.claimTime())
+                    .replyTimeout(times.replyTimeout())
+                    .polling(polls);
+            this.locks = mysql;
+            this.createSchema = mysql.createSchema();
+        }
+    }
+
+    /**
+     * Creates a backend. The call blocks: it connects to learn the database, unless the URL of a Hikari pool names it.
+     *
+     * @param dataSource the application's pool, or a plain {@code DataSource}; the backend never closes it
+     * @return the backend
+     * @throws IllegalArgumentException if the database is not PostgreSQL, MySQL or MariaDB
+     * @throws LockBackendException if the connection fails
+     */
+    public static JdbcLockBackend create(DataSource dataSource) {
+        try {
+            Source source = Source.of(Objects.requireNonNull(dataSource, "dataSource"));
+            return new JdbcLockBackend(source, source.database(), BackendTimes.DEFAULT, false);
+        } catch (SQLException e) {
+            throw new LockBackendException(
+                    BackendCall.NO_LOCK,
+                    LockBackendException.Kind.TRANSIENT,
+                    "cannot connect to the database (" + SqlValues.quote(e) + ")",
+                    e);
+        }
+    }
+
+    /**
+     * Sets the time that a waiter has to claim a lock after a hand-off, like {@link PostgresLockBackend#claimTime}.
+     *
+     * @param value 10 ms to 1 minute, in whole milliseconds; default 1 s
+     * @return a copy with its own connections; use it instead of this backend
+     * @throws IllegalArgumentException if the value is out of range
+     */
+    public JdbcLockBackend claimTime(Duration value) {
+        return new JdbcLockBackend(source, database, times.withClaimTime(value), polls);
+    }
+
+    /**
+     * Sets how long a call waits for a connection and the reply, like {@link PostgresLockBackend#replyTimeout}.
+     *
+     * @param value 1 ms to 1 day; default 5 s
+     * @return a copy with its own connections; use it instead of this backend
+     * @throws IllegalArgumentException if the value is out of range
+     */
+    public JdbcLockBackend replyTimeout(Duration value) {
+        return new JdbcLockBackend(source, database, times.withReplyTimeout(value), polls);
+    }
+
+    /**
+     * Sets whether a client of MySQL or MariaDB polls for its signals, like {@link MySqlLockBackend#polling}.
+     *
+     * @param value whether to poll; default false
+     * @return a copy with its own connections; use it instead of this backend
+     * @throws IllegalArgumentException if the value is true on PostgreSQL, whose clients choose by themselves
+     */
+    public JdbcLockBackend polling(boolean value) {
+        if (value && database == Database.POSTGRESQL) {
+            throw new IllegalArgumentException("polling is for MySQL and MariaDB, but the database is PostgreSQL");
+        }
+        return new JdbcLockBackend(source, database, times, value);
+    }
+
+    /**
+     * Creates or upgrades the tables and routines. The call changes no lock and is idempotent, even if several
+     * processes run it at once.
+     *
+     * @return a Mono that completes when the schema is ready, or fails with a {@link LockBackendException}
+     */
+    public Mono<Void> createSchema() {
+        return createSchema;
+    }
+
+    @Override
+    public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
+        return locks.tryAcquire(command);
+    }
+
+    @Override
+    public Flux<RenewalResult> renew(List<Renewal> renewals) {
+        return locks.renew(renewals);
+    }
+
+    @Override
+    public Mono<Boolean> release(String name, Holder holder) {
+        return locks.release(name, holder);
+    }
+
+    @Override
+    public Optional<WaitQueue> waitQueue() {
+        return locks.waitQueue();
+    }
+
+    @Override
+    public Optional<LossSignals> lossSignals() {
+        return locks.lossSignals();
+    }
+
+    @Override
+    public Optional<LockNotes> notes() {
+        return locks.notes();
+    }
+
+    @Override
+    public Optional<LockDirectory> directory() {
+        return locks.directory();
+    }
+
+    @Override
+    public Optional<LockBackend> permits() {
+        return locks.permits();
+    }
+
+    @Override
+    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return locks.forgetUnused(prefix, unused);
+    }
+
+    @Override
+    public Consistency consistency() {
+        return locks.consistency();
+    }
+
+    @Override
+    public LeaseTimes leaseTimes() {
+        return locks.leaseTimes();
+    }
+
+    @Override
+    public Mono<Void> connect() {
+        return locks.connect();
+    }
+
+    @Override
+    public Mono<Void> ping() {
+        return locks.ping();
+    }
+
+    /** Closes the backend's connections. Your {@code DataSource} stays open. */
+    @Override
+    public Mono<Void> close() {
+        return locks.close().then(sessions.close());
+    }
+}

@@ -1,0 +1,227 @@
+package io.reactivelock.jdbc;
+
+import io.r2dbc.spi.ConnectionMetadata;
+import io.r2dbc.spi.ValidationDepth;
+import io.reactivelock.sql.internal.BridgedConnection;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * One JDBC connection with a thread of its own. Thread-safe.
+ *
+ * <p>A close fails the pending statements at once, and the driver's connection follows when its call returns. A network
+ * timeout limits that call. Aborting it would be faster, but MariaDB's driver then sends a KILL to whichever server has
+ * the address by now. (H18)
+ */
+final class JdbcSession implements AutoCommitConnection, BridgedConnection {
+    private static final Logger LOG = Loggers.getLogger(JdbcSession.class);
+
+    /** Leaves time for the sleep of MySQL's listener, and for the interrupt of an abandoned statement. */
+    private static final Duration AFTER_REPLY_TIMEOUT = Duration.ofSeconds(2);
+
+    /** The longest delay of a renewal. The driver sends nothing while it waits for notifications. */
+    private static final int LISTEN_MILLIS = 20;
+
+    private final Connection connection;
+    private final Executor thread;
+    private final Database database;
+    private final boolean mayBePooled;
+    private final Product product;
+    private final long greetedId;
+    private final boolean showsNotifications;
+    private final Set<Sinks.One<JdbcResult>> pending = ConcurrentHashMap.newKeySet();
+    private final Sinks.Many<Map.Entry<String, String>> notifications =
+            Sinks.many().multicast().directBestEffort();
+    private final AtomicBoolean listening = new AtomicBoolean();
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile @Nullable Statement running;
+
+    private JdbcSession(Connection connection, Executor thread, Database database, boolean mayBePooled)
+            throws SQLException {
+        this.connection = connection;
+        this.thread = thread;
+        this.database = database;
+        this.mayBePooled = mayBePooled;
+        this.product = new Product(
+                connection.getMetaData().getDatabaseProductName(),
+                connection.getMetaData().getDatabaseProductVersion());
+        this.greetedId = greetedId(connection.unwrap(Connection.class));
+        this.showsNotifications = PgJdbc.IS_PRESENT && PgJdbc.Driver.isBehind(connection);
+    }
+
+    /** Connects for each subscriber, which must not cancel. */
+    static Mono<JdbcSession> open(Source source, Database database, Duration replyTimeout) {
+        return Mono.defer(() -> {
+            Executor thread = Threads.serial();
+            return Threads.run(thread, () -> {
+                Connection connection = source.open();
+                try {
+                    prepare(connection, database, replyTimeout);
+                    return new JdbcSession(connection, thread, database, source.mayBePooled());
+                } catch (SQLException | RuntimeException e) {
+                    connection.close();
+                    throw e;
+                }
+            });
+        });
+    }
+
+    private static void prepare(Connection connection, Database database, Duration replyTimeout) throws SQLException {
+        connection.setNetworkTimeout(
+                Runnable::run, (int) replyTimeout.plus(AFTER_REPLY_TIMEOUT).toMillis());
+        connection.setAutoCommit(true);
+        if (database == Database.POSTGRESQL
+                && connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+        }
+    }
+
+    /** Tries the method of MariaDB's driver, and that of MySQL's. */
+    private static long greetedId(Connection driver) {
+        for (String method : List.of("getThreadId", "getId")) {
+            try {
+                if (driver.getClass().getMethod(method).invoke(driver) instanceof Long id) {
+                    return id;
+                }
+            } catch (ReflectiveOperationException otherDriver) {
+                LOG.trace("The driver has no method {}", method);
+            }
+        }
+        return -1;
+    }
+
+    @Override
+    public JdbcStatement createStatement(String sql) {
+        return new JdbcStatement(this, database, sql);
+    }
+
+    Mono<JdbcResult> execute(JdbcStatement statement) {
+        return Mono.defer(() -> {
+            Sinks.One<JdbcResult> reply = Sinks.one();
+            pending.add(reply);
+            Threads.run(thread, () -> send(statement))
+                    .doOnTerminate(() -> pending.remove(reply))
+                    .subscribe(reply::tryEmitValue, reply::tryEmitError);
+            return reply.asMono();
+        });
+    }
+
+    private JdbcResult send(JdbcStatement statement) throws SQLException {
+        if (closed.get()) {
+            throw JdbcFailure.closed();
+        }
+        try {
+            return statement.send(connection, sent -> running = sent);
+        } finally {
+            running = null;
+        }
+    }
+
+    @Override
+    public Mono<Void> cancelRequest() {
+        return Threads.run(Threads.serial(), () -> {
+            Statement statement = running;
+            if (statement != null) {
+                statement.cancel();
+            }
+            return null;
+        });
+    }
+
+    @Override
+    public Optional<Flux<String>> notifications(String channel) {
+        if (!showsNotifications) {
+            return Optional.empty();
+        }
+        Mono<String> start = Mono.fromRunnable(() -> {
+            if (listening.compareAndSet(false, true)) {
+                thread.execute(this::listen);
+            }
+        });
+        return Optional.of(notifications
+                .asFlux()
+                .onBackpressureBuffer()
+                .filter(notification -> notification.getKey().equals(channel))
+                .map(Map.Entry::getValue)
+                .mergeWith(start));
+    }
+
+    /** Queues itself again, so that statements get their turn. */
+    private void listen() {
+        try {
+            if (closed.get()) {
+                notifications.tryEmitComplete();
+                return;
+            }
+            PgJdbc.Driver.notifications(connection, LISTEN_MILLIS).forEach(notifications::tryEmitNext);
+            thread.execute(this::listen);
+        } catch (SQLException e) {
+            close().subscribe();
+            notifications.tryEmitError(new JdbcFailure(e));
+        }
+    }
+
+    @Override
+    public long greetedId() {
+        return greetedId;
+    }
+
+    @Override
+    public ConnectionMetadata getMetadata() {
+        return product;
+    }
+
+    boolean isClosed() {
+        return closed.get();
+    }
+
+    @Override
+    public Mono<Boolean> validate(ValidationDepth depth) {
+        return Mono.fromSupplier(() -> !isClosed());
+    }
+
+    /** Waits for the driver only if the connection is idle. */
+    @Override
+    public Mono<Void> close() {
+        return Mono.defer(() -> {
+            if (!closed.compareAndSet(false, true)) {
+                return Mono.empty();
+            }
+            boolean isIdle = pending.isEmpty();
+            Mono<Void> done = Threads.<Void>run(thread, this::disconnect)
+                    .doOnError(e -> LOG.debug("Could not close a database connection", e))
+                    .onErrorComplete()
+                    .cache();
+            done.subscribe();
+            pending.forEach(reply -> reply.tryEmitError(JdbcFailure.closed()));
+            return isIdle ? done : Mono.empty();
+        });
+    }
+
+    /** A pool must not lend the session again: it may listen, hold user-level locks, or have other settings. */
+    private @Nullable Void disconnect() throws SQLException {
+        try (connection) {
+            if (mayBePooled) {
+                connection.abort(Runnable::run);
+            }
+        }
+        return null;
+    }
+
+    private record Product(String getDatabaseProductName, String getDatabaseVersion) implements ConnectionMetadata {}
+}

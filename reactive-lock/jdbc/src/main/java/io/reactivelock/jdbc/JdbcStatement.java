@@ -1,0 +1,118 @@
+package io.reactivelock.jdbc;
+
+import io.r2dbc.spi.Statement;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import reactor.core.publisher.Mono;
+
+/** A statement of a lock backend, whose parameters are bound in order and are never null. */
+final class JdbcStatement implements Statement {
+    /** PostgreSQL's placeholder, which can repeat. The backend has no such text in a literal. */
+    private static final Pattern NUMBERED = Pattern.compile("\\$(\\d+)");
+
+    private static final Map<Class<?>, String> ELEMENTS =
+            Map.of(String[].class, "text", UUID[].class, "uuid", Long[].class, "int8");
+
+    private final JdbcSession session;
+    private final Database database;
+    private final String sql;
+    private final List<Object> parameters = new ArrayList<>();
+    private boolean returnsKeys;
+
+    JdbcStatement(JdbcSession session, Database database, String sql) {
+        this.session = session;
+        this.database = database;
+        this.sql = sql;
+    }
+
+    @Override
+    public Statement bind(int index, Object value) {
+        parameters.add(index, value);
+        return this;
+    }
+
+    @Override
+    public Statement returnGeneratedValues(String... columns) {
+        returnsKeys = true;
+        return this;
+    }
+
+    @Override
+    public Mono<JdbcResult> execute() {
+        return session.execute(this);
+    }
+
+    /**
+     * Blocks until the whole reply is read.
+     *
+     * @param started receives the driver's statement before it is sent
+     */
+    JdbcResult send(Connection connection, Consumer<java.sql.Statement> started) throws SQLException {
+        if (parameters.isEmpty()) {
+            try (java.sql.Statement script = connection.createStatement()) {
+                script.setEscapeProcessing(false);
+                started.accept(script);
+                return JdbcResult.read(script, script.execute(sql), database);
+            }
+        }
+        try (PreparedStatement statement = prepare(connection)) {
+            bindAll(connection, statement);
+            started.accept(statement);
+            boolean hasRows = statement.execute();
+            return returnsKeys ? JdbcResult.keys(statement) : JdbcResult.read(statement, hasRows, database);
+        }
+    }
+
+    private PreparedStatement prepare(Connection connection) throws SQLException {
+        if (database == Database.POSTGRESQL) {
+            return connection.prepareStatement(NUMBERED.matcher(sql).replaceAll("?"));
+        }
+        return returnsKeys
+                ? connection.prepareStatement(sql, java.sql.Statement.RETURN_GENERATED_KEYS)
+                : connection.prepareStatement(sql);
+    }
+
+    private void bindAll(Connection connection, PreparedStatement statement) throws SQLException {
+        List<Object> values = database == Database.MYSQL
+                ? parameters
+                : NUMBERED.matcher(sql)
+                        .results()
+                        .map(placeholder -> parameters.get(Integer.parseInt(placeholder.group(1)) - 1))
+                        .toList();
+        for (int i = 0; i < values.size(); i++) {
+            Object value = values.get(i);
+            statement.setObject(
+                    i + 1,
+                    value instanceof Object[] elements
+                            ? connection.createArrayOf(ELEMENTS.get(value.getClass()), elements)
+                            : value);
+        }
+    }
+
+    @Override
+    public Statement add() {
+        throw AutoCommitConnection.unused();
+    }
+
+    @Override
+    public Statement bind(String name, Object value) {
+        throw AutoCommitConnection.unused();
+    }
+
+    @Override
+    public Statement bindNull(int index, Class<?> type) {
+        throw AutoCommitConnection.unused();
+    }
+
+    @Override
+    public Statement bindNull(String name, Class<?> type) {
+        throw AutoCommitConnection.unused();
+    }
+}

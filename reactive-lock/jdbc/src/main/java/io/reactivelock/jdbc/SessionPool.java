@@ -1,0 +1,105 @@
+package io.reactivelock.jdbc;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.r2dbc.spi.ConnectionMetadata;
+import io.r2dbc.spi.Statement;
+import io.r2dbc.spi.ValidationDepth;
+import io.r2dbc.spi.Wrapped;
+import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
+import reactor.core.publisher.Mono;
+import reactor.pool.Pool;
+import reactor.pool.PoolBuilder;
+import reactor.pool.PoolShutdownException;
+import reactor.pool.PooledRef;
+
+/** The sessions for a backend's calls. They stay open between calls, so the application cannot use them up. */
+final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory> {
+    private static final int SIZE = 4;
+
+    /** Well below the time after which firewalls drop an idle connection. */
+    private static final Duration IDLE = Duration.ofMinutes(1);
+
+    private final Direct direct;
+    private final Pool<JdbcSession> pool;
+
+    /** A pool of the application lends one session, for good: it may have no other when a holder releases. */
+    SessionPool(Source source, Database database, Duration replyTimeout) {
+        this.direct = new Direct(JdbcSession.open(source, database, replyTimeout), database);
+        this.pool = PoolBuilder.from(limited(direct.create(), replyTimeout))
+                .sizeBetween(0, source.mayBePooled() ? 1 : SIZE)
+                .idleResourceReuseMruOrder()
+                .evictionPredicate((session, use) ->
+                        session.isClosed() || (!source.mayBePooled() && use.idleTime() > IDLE.toMillis()))
+                .destroyHandler(JdbcSession::close)
+                .buildPool();
+    }
+
+    /** Frees the place of a login that hangs, as at a server that accepts the connection and stays silent. */
+    private static Mono<JdbcSession> limited(Mono<JdbcSession> open, Duration replyTimeout) {
+        return Mono.defer(() -> {
+            Mono<JdbcSession> attempt = open.cache();
+            return attempt.timeout(replyTimeout.multipliedBy(2))
+                    .doOnError(e ->
+                            attempt.flatMap(JdbcSession::close).onErrorComplete().subscribe());
+        });
+    }
+
+    @Override
+    public Mono<Connection> create() {
+        return pool.acquire()
+                .<Connection>map(Lent::new)
+                .onErrorMap(PoolShutdownException.class, e -> new RejectedExecutionException("the backend is closed"));
+    }
+
+    @Override
+    public ConnectionFactoryMetadata getMetadata() {
+        return direct.getMetadata();
+    }
+
+    /** Returns the factory of the dedicated connections. */
+    @Override
+    public ConnectionFactory unwrap() {
+        return direct;
+    }
+
+    Mono<Void> close() {
+        return pool.disposeLater();
+    }
+
+    private record Direct(Mono<JdbcSession> create, Database database) implements ConnectionFactory {
+        @Override
+        public ConnectionFactoryMetadata getMetadata() {
+            return database::name;
+        }
+    }
+
+    private record Lent(PooledRef<JdbcSession> loan) implements AutoCommitConnection, Wrapped<JdbcSession> {
+        @Override
+        public JdbcSession unwrap() {
+            return loan.poolable();
+        }
+
+        @Override
+        public Statement createStatement(String sql) {
+            return unwrap().createStatement(sql);
+        }
+
+        @Override
+        public ConnectionMetadata getMetadata() {
+            return unwrap().getMetadata();
+        }
+
+        @Override
+        public Mono<Boolean> validate(ValidationDepth depth) {
+            return unwrap().validate(depth);
+        }
+
+        @Override
+        public Mono<Void> close() {
+            return loan.release();
+        }
+    }
+}

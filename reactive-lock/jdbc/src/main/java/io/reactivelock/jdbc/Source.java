@@ -1,0 +1,58 @@
+package io.reactivelock.jdbc;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import javax.sql.DataSource;
+
+/** The origin of a backend's connections. All methods block. */
+interface Source {
+    Connection open() throws SQLException;
+
+    /** Returns whether the connections may belong to a pool of the application. */
+    boolean mayBePooled();
+
+    /** Returns the JDBC URL, if it is known without a connection. */
+    Optional<String> url();
+
+    static Source of(DataSource dataSource) throws SQLException {
+        return hasHikari() && BesideHikari.supports(dataSource) ? BesideHikari.of(dataSource) : new Plain(dataSource);
+    }
+
+    private static boolean hasHikari() {
+        try {
+            Class.forName("com.zaxxer.hikari.HikariDataSource", false, Source.class.getClassLoader());
+            return true;
+        } catch (ClassNotFoundException absent) {
+            return false;
+        }
+    }
+
+    default Database database() throws SQLException {
+        Optional<Database> known = url().flatMap(Database::ofUrl);
+        if (known.isPresent()) {
+            return known.get();
+        }
+        try (Connection connection = open()) {
+            return Database.ofProduct(connection.getMetaData().getDatabaseProductName());
+        }
+    }
+
+    /** A {@code DataSource} of which nothing is known. */
+    record Plain(DataSource dataSource) implements Source {
+        @Override
+        public Connection open() throws SQLException {
+            return dataSource.getConnection();
+        }
+
+        @Override
+        public boolean mayBePooled() {
+            return true;
+        }
+
+        @Override
+        public Optional<String> url() {
+            return Optional.empty();
+        }
+    }
+}
