@@ -1,5 +1,7 @@
 package io.reactivelock.spring.actuate;
 
+import org.springframework.http.HttpStatusCode;
+import io.reactivelock.spring.internal.Headers;
 import io.reactivelock.operate.page.PageReply;
 import io.reactivelock.operate.page.PageRequest;
 import io.reactivelock.spring.actuate.LocksPage.Csrf;
@@ -53,7 +55,7 @@ final class ReactivePageMapping implements HandlerMapping, Ordered {
                 && page.serves(
                         request.getMethod().name(),
                         request.getURI().getRawQuery(),
-                        String.join(",", request.getHeaders().getOrEmpty(HttpHeaders.ACCEPT)));
+                        String.join(",", Headers.values(request.getHeaders(), HttpHeaders.ACCEPT)));
         return served ? Mono.just((WebHandler) this::handle) : Mono.empty();
     }
 
@@ -75,7 +77,7 @@ final class ReactivePageMapping implements HandlerMapping, Ordered {
         return decoder.decodeToMono(request.getBody(), ResolvableType.forClass(byte[].class), null, null)
                 .onErrorMap(
                         DataBufferLimitException.class,
-                        tooLong -> new ResponseStatusException(HttpStatus.CONTENT_TOO_LARGE, tooLong.getMessage()))
+                        tooLong -> new ResponseStatusException(HttpStatusCode.valueOf(413), tooLong.getMessage()))
                 .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
                 .defaultIfEmpty("")
                 .map(body -> new PageRequest(

@@ -1,5 +1,7 @@
 package io.reactivelock.spring.client;
 
+import org.springframework.boot.context.properties.bind.Binder;
+import java.time.Duration;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.SocketOptions;
 import io.lettuce.core.SslOptions;
@@ -17,13 +19,6 @@ import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails.Cluster;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails.MasterReplica;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails.Node;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails.Sentinel;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails.Standalone;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisProperties;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.core.env.Environment;
 import org.springframework.data.redis.connection.ReactiveRedisConnectionFactory;
@@ -110,7 +105,7 @@ final class ApplicationRedis {
         preferIfAny(all, name -> is(name, BeanDefinition::isPrimary));
         // Boot adds its own factory next to an application's reactive one. Without an address, it uses localhost.
         boolean isNamed = settings.nameAnAddress() || beans.getBeanNamesForType(RedisConfiguration.class).length > 0;
-        preferIfAny(all, name -> is(name, ApplicationRedis::isMadeByBoot) == isNamed);
+        preferIfAny(all, name -> is(name, this::isMadeByBoot) == isNamed);
         return all;
     }
 
@@ -125,46 +120,41 @@ final class ApplicationRedis {
         return beans.containsBeanDefinition(name) && property.test(beans.getMergedBeanDefinition(name));
     }
 
-    private static boolean isMadeByBoot(BeanDefinition definition) {
+    private boolean isMadeByBoot(BeanDefinition definition) {
         Method method = definition instanceof RootBeanDefinition bean ? bean.getResolvedFactoryMethod() : null;
-        return method != null && method.getDeclaringClass().getPackage() == DataRedisProperties.class.getPackage();
+        return method != null && settings.details().isBoots(method.getDeclaringClass());
     }
 
     /**
      * Boot's Redis settings: the connection details and {@code spring.data.redis}. They are used if the application
      * does not use Lettuce.
-     *
-     * @param isAddressSet whether the URL, host or port property is set
      */
-    record BootSettings(
-            DataRedisConnectionDetails details,
-            DataRedisProperties properties,
-            boolean isAddressSet,
-            @Nullable ClientResources resources) {
-        static BootSettings of(
-                DataRedisConnectionDetails details,
-                DataRedisProperties properties,
-                Environment environment,
-                @Nullable ClientResources resources) {
-            boolean isAddressSet = Stream.of("url", "host", "port")
-                    .anyMatch(property -> environment.containsProperty("spring.data.redis." + property));
-            return new BootSettings(details, properties, isAddressSet, resources);
+    record BootSettings(RedisDetails details, Environment environment, @Nullable ClientResources resources) {
+        private <T> @Nullable T property(String name, Class<T> type) {
+            return Binder.get(environment).bind("spring.data.redis." + name, type).orElse(null);
         }
 
         /** Returns whether an address is configured, as opposed to the default of localhost. */
         boolean nameAnAddress() {
-            boolean isByProperties =
-                    details.getClass().getPackageName().equals(DataRedisProperties.class.getPackageName());
-            return details.getSentinel() != null
-                    || details.getCluster() != null
-                    || details.getMasterReplica() != null
-                    || (details.getStandalone() != null && (isAddressSet || !isByProperties));
+            Object bean = details.target();
+            boolean isDefault = bean != null
+                    && details.isBoots(bean.getClass())
+                    && Stream.of("url", "host", "port")
+                            .noneMatch(property -> environment.containsProperty("spring.data.redis." + property));
+            return details.part("getSentinel") != null
+                    || details.part("getCluster") != null
+                    || details.part("getMasterReplica") != null
+                    || (details.part("getStandalone") != null && !isDefault);
         }
 
         LettuceConnectionFactory connectionFactory() {
-            String url = properties.getUrl();
-            boolean ssl = details.getSslBundle() != null || (url != null && url.startsWith("rediss:"));
-            return new LettuceConnectionFactory(address(details), client(ssl));
+            String url = property("url", String.class);
+            boolean ssl = sslBundle() != null || (url != null && url.startsWith("rediss:"));
+            return new LettuceConnectionFactory(address(), client(ssl));
+        }
+
+        private @Nullable SslBundle sslBundle() {
+            return details.get("getSslBundle", SslBundle.class);
         }
 
         /** Returns a Lettuce factory for the Jedis factory's server. Client options come from these settings. */
@@ -180,50 +170,45 @@ final class ApplicationRedis {
             return new LettuceConnectionFactory(address, client(jedis.isUseSsl()));
         }
 
-        private static RedisConfiguration address(DataRedisConnectionDetails details) {
-            RedisPassword password = RedisPassword.of(details.getPassword());
-            Sentinel sentinel = details.getSentinel();
+        private RedisConfiguration address() {
+            String username = details.get("getUsername", String.class);
+            RedisPassword password = RedisPassword.of(details.get("getPassword", String.class));
+            RedisDetails sentinel = details.part("getSentinel");
             if (sentinel != null) {
                 RedisSentinelConfiguration address = new RedisSentinelConfiguration();
-                address.master(sentinel.getMaster());
-                sentinel.getNodes().forEach(node -> address.sentinel(redisNode(node)));
-                address.setSentinelUsername(sentinel.getUsername());
-                address.setSentinelPassword(RedisPassword.of(sentinel.getPassword()));
-                address.setUsername(details.getUsername());
+                address.master(sentinel.require("getMaster", String.class));
+                sentinel.nodes().forEach(address::sentinel);
+                address.setSentinelUsername(sentinel.get("getUsername", String.class));
+                address.setSentinelPassword(RedisPassword.of(sentinel.get("getPassword", String.class)));
+                address.setUsername(username);
                 address.setPassword(password);
-                address.setDatabase(sentinel.getDatabase());
+                address.setDatabase(sentinel.require("getDatabase", Integer.class));
                 return address;
             }
-            Cluster cluster = details.getCluster();
+            RedisDetails cluster = details.part("getCluster");
             if (cluster != null) {
                 RedisClusterConfiguration address = new RedisClusterConfiguration();
-                cluster.getNodes().forEach(node -> address.addClusterNode(redisNode(node)));
-                address.setUsername(details.getUsername());
+                cluster.nodes().forEach(address::addClusterNode);
+                address.setUsername(username);
                 address.setPassword(password);
                 return address;
             }
-            if (details.getMasterReplica() != null) {
-                return masterReplica(details.getMasterReplica());
+            RedisDetails masterReplica = details.part("getMasterReplica");
+            if (masterReplica != null) {
+                // LockRedisClient rejects this configuration, as for the application's own factory.
+                RedisNode first = masterReplica.nodes().get(0);
+                return new RedisStaticMasterReplicaConfiguration(
+                        Objects.requireNonNull(first.getHost()), Objects.requireNonNull(first.getPort()));
             }
             RedisStandaloneConfiguration address = new RedisStandaloneConfiguration();
-            Standalone standalone =
-                    Objects.requireNonNull(details.getStandalone(), "connection details without an address");
-            address.setHostName(standalone.getHost());
-            address.setPort(standalone.getPort());
-            address.setDatabase(standalone.getDatabase());
-            address.setUsername(details.getUsername());
+            RedisDetails standalone =
+                    Objects.requireNonNull(details.part("getStandalone"), "connection details without an address");
+            address.setHostName(standalone.require("getHost", String.class));
+            address.setPort(standalone.require("getPort", Integer.class));
+            address.setDatabase(standalone.require("getDatabase", Integer.class));
+            address.setUsername(username);
             address.setPassword(password);
             return address;
-        }
-
-        /** Returns a configuration that {@link LockRedisClient} rejects, as for the application's own factory. */
-        private static RedisConfiguration masterReplica(MasterReplica servers) {
-            Node first = servers.getNodes().get(0);
-            return new RedisStaticMasterReplicaConfiguration(first.host(), first.port());
-        }
-
-        private static RedisNode redisNode(Node node) {
-            return new RedisNode(node.host(), node.port());
         }
 
         private LettuceClientConfiguration client(boolean ssl) {
@@ -231,11 +216,13 @@ final class ApplicationRedis {
             if (ssl) {
                 builder.useSsl();
             }
-            if (properties.getTimeout() != null) {
-                builder.commandTimeout(properties.getTimeout());
+            Duration timeout = property("timeout", Duration.class);
+            if (timeout != null) {
+                builder.commandTimeout(timeout);
             }
-            if (StringUtils.hasText(properties.getClientName())) {
-                builder.clientName(properties.getClientName());
+            String name = property("client-name", String.class);
+            if (StringUtils.hasText(name)) {
+                builder.clientName(name);
             }
             if (resources != null) {
                 builder.clientResources(resources);
@@ -245,12 +232,13 @@ final class ApplicationRedis {
 
         private ClientOptions options() {
             ClientOptions.Builder options = ClientOptions.builder().timeoutOptions(TimeoutOptions.enabled());
-            if (properties.getConnectTimeout() != null) {
+            Duration connectTimeout = property("connect-timeout", Duration.class);
+            if (connectTimeout != null) {
                 options.socketOptions(SocketOptions.builder()
-                        .connectTimeout(properties.getConnectTimeout())
+                        .connectTimeout(connectTimeout)
                         .build());
             }
-            SslBundle bundle = details.getSslBundle();
+            SslBundle bundle = sslBundle();
             if (bundle != null) {
                 options.sslOptions(ssl(bundle));
             }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import org.springframework.util.ClassUtils;
 import java.lang.annotation.Annotation;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -27,20 +28,28 @@ import org.springframework.r2dbc.core.DatabaseClient;
  * repositories, so all of them belong to R2DBC.
  */
 @AutoConfiguration(
-        afterName = "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcAutoConfiguration",
-        beforeName = "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcRepositoriesAutoConfiguration")
+        afterName = {"org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcAutoConfiguration", "org.springframework.boot.autoconfigure.data.r2dbc.R2dbcDataAutoConfiguration"},
+        beforeName = {PlainRepositoriesAutoConfiguration.OF_BOOT_4, PlainRepositoriesAutoConfiguration.OF_BOOT_3})
 @ConditionalOnClass(
         value = {R2dbcRepositoryFactoryBean.class, DatabaseClient.class},
-        name = {
-            "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcRepositoriesAutoConfiguration",
-            "org.springframework.data.redis.repository.support.RedisRepositoryFactory"
-        })
+        name = "org.springframework.data.redis.repository.support.RedisRepositoryFactory")
 @ConditionalOnBean(DatabaseClient.class)
 @ConditionalOnBooleanProperty(name = "spring.data.r2dbc.repositories.enabled", matchIfMissing = true)
 @ConditionalOnMissingBean(R2dbcRepositoryFactoryBean.class)
-@Conditional(PlainRepositoriesAutoConfiguration.NoThirdStore.class)
+@Conditional({PlainRepositoriesAutoConfiguration.BootFindsRepositories.class, PlainRepositoriesAutoConfiguration.NoThirdStore.class})
 @Import(PlainRepositoriesAutoConfiguration.Registrar.class)
 final class PlainRepositoriesAutoConfiguration {
+    static final String OF_BOOT_4 = "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcRepositoriesAutoConfiguration";
+    static final String OF_BOOT_3 = "org.springframework.boot.autoconfigure.data.r2dbc.R2dbcRepositoriesAutoConfiguration";
+
+    static final class BootFindsRepositories implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return ClassUtils.isPresent(OF_BOOT_4, context.getClassLoader())
+                    || ClassUtils.isPresent(OF_BOOT_3, context.getClassLoader());
+        }
+    }
+
     static final class NoThirdStore implements Condition {
         @Override
         @SuppressWarnings("deprecation") // Spring Data counts its stores in the same way

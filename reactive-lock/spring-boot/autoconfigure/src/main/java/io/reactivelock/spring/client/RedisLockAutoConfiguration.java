@@ -1,5 +1,8 @@
 package io.reactivelock.spring.client;
 
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Condition;
 import io.lettuce.core.resource.ClientResources;
 import io.reactivelock.LockClient;
 import io.reactivelock.redis.RedisLockBackend;
@@ -17,8 +20,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -32,7 +33,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  * and on shutdown before the locks are released. No connection factory or template is exposed. Backs off if the
  * application defines a {@link LockBackend} or a {@link LockClient}.
  */
-@AutoConfiguration(afterName = "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration")
+@AutoConfiguration(afterName = {"org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration", "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration"})
 @ConditionalOnClass(RedisLockBackend.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
@@ -80,23 +81,19 @@ public final class RedisLockAutoConfiguration {
 
     /** Backend on a client with the settings of the application's Redis client. */
     @Configuration(proxyBeanMethods = false)
-    @Conditional({LocksRedisUrl.IsUnset.class, RedisLockAutoConfiguration.HasRedis.class})
-    @ConditionalOnClass({DataRedisConnectionDetails.class, LettuceConnectionFactory.class})
-    @ImportRuntimeHints(LockRedisClient.Hints.class)
+    @Conditional({LocksRedisUrl.IsUnset.class, RedisLockAutoConfiguration.BootKnowsRedis.class, RedisLockAutoConfiguration.HasRedis.class})
+    @ConditionalOnClass(LettuceConnectionFactory.class)
+    @ImportRuntimeHints({LockRedisClient.Hints.class, RedisDetails.Hints.class})
     static class ByApplicationRedis {
         @Bean(destroyMethod = "close")
         LockRedisClient lockRedisClient(
                 ConfigurableListableBeanFactory beans,
                 Environment environment,
-                ObjectProvider<DataRedisConnectionDetails> details,
-                ObjectProvider<DataRedisProperties> properties,
                 ObjectProvider<ClientResources> resources) {
-            ApplicationRedis.BootSettings settings = ApplicationRedis.BootSettings.of(
-                    // Without Boot's auto-configuration, only the connection factory has the address.
-                    details.getIfAvailable(() -> new DataRedisConnectionDetails() {}),
-                    properties.getIfAvailable(DataRedisProperties::new),
-                    environment,
-                    resources.getIfUnique());
+            Class<?> type = RedisDetails.type(beans.getBeanClassLoader()).orElseThrow();
+            // Without Boot's auto-configuration, only the connection factory has the address.
+            RedisDetails details = new RedisDetails(type, beans.getBeanProvider(type).getIfAvailable());
+            var settings = new ApplicationRedis.BootSettings(details, environment, resources.getIfUnique());
             return new LockRedisClient(new ApplicationRedis(beans, settings).connectionFactory());
         }
 
@@ -106,14 +103,24 @@ public final class RedisLockAutoConfiguration {
         }
     }
 
+    static final class BootKnowsRedis implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return RedisDetails.type(context.getClassLoader()).isPresent();
+        }
+    }
+
     /** Matches if the application has Redis, with or without Boot's auto-configuration. */
     static final class HasRedis extends AnyNestedCondition {
         HasRedis() {
             super(ConfigurationPhase.REGISTER_BEAN);
         }
 
-        @ConditionalOnBean(DataRedisConnectionDetails.class)
+        @ConditionalOnBean(type = RedisDetails.OF_BOOT_4)
         static class Details {}
+
+        @ConditionalOnBean(type = RedisDetails.OF_BOOT_3)
+        static class DetailsOfBoot3 {}
 
         @ConditionalOnSingleCandidate(LettuceConnectionFactory.class)
         static class Factory {}

@@ -21,8 +21,7 @@ import org.springframework.util.ClassUtils;
  * Boot loads it in every application, so it checks for an optional class before it uses that class.
  */
 final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
-    private static final String REDIS_DETAILS =
-            "org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails";
+    private static final String SPRING_DATA_REDIS = "org.springframework.data.redis.connection.RedisNode";
     private static final String GUARD = "io.reactivelock.fencing.FencingGuard";
     private static final String R2DBC_GUARD = "io.reactivelock.fencing.r2dbc.R2dbcFencingGuard";
     private static final String POOL = "io.r2dbc.spi.ConnectionFactory";
@@ -109,7 +108,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
         }
         return new Reason(
                 "no Redis address is configured.",
-                (isPresent(REDIS_DETAILS)
+                (isPresent(SPRING_DATA_REDIS) && (isPresent(RedisDetails.OF_BOOT_4) || isPresent(RedisDetails.OF_BOOT_3))
                                 ? "Boot's DataRedisAutoConfiguration was excluded or did not match. Enable it, or"
                                 : "Add the dependency org.springframework.boot:spring-boot-starter-data-redis-reactive, or")
                         + " set reactive-lock.redis.url=redis://HOST:6379, or define a bean of type "

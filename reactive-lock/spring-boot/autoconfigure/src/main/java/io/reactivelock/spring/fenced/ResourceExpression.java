@@ -16,7 +16,6 @@ import org.springframework.expression.ParserContext;
 import org.springframework.expression.common.CompositeStringExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.expression.spel.support.DataBindingPropertyAccessor;
-import org.springframework.expression.spel.support.MapAccessor;
 import org.springframework.expression.spel.support.SimpleEvaluationContext;
 import org.springframework.util.StringUtils;
 
@@ -64,7 +63,7 @@ record ResourceExpression(String text, Value value, String method) {
 
     Collection<String> names(Object root, Map<String, @Nullable Object> variables) {
         SimpleEvaluationContext context = SimpleEvaluationContext.forPropertyAccessors(
-                        new MapAccessor(false), DataBindingPropertyAccessor.forReadOnlyAccess())
+                        new MapKeys(), DataBindingPropertyAccessor.forReadOnlyAccess())
                 .withInstanceMethods()
                 .build();
         variables.forEach(context::setVariable);

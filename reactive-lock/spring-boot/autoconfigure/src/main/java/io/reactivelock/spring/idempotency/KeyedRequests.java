@@ -1,5 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
+import io.reactivelock.spring.internal.Headers;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
 import io.r2dbc.spi.Connection;
@@ -93,7 +94,7 @@ final class KeyedRequests {
     Mono<Void> handle(ServerWebExchange exchange, WebFilterChain chain) {
         Optional<String> key;
         try {
-            key = Keys.parse(options, exchange.getRequest().getHeaders().getOrEmpty(Keys.HEADER));
+            key = Keys.parse(options, Headers.values(exchange.getRequest().getHeaders(), Keys.HEADER));
         } catch (Problem problem) {
             return send(exchange.getResponse(), setup.intake().refuse(problem));
         }
@@ -126,8 +127,8 @@ final class KeyedRequests {
 
     static void setHeaders(ServerHttpResponse target, Response response) {
         HttpHeaders headers = target.getHeaders();
-        response.removed().forEach(headers::remove);
-        response.headers().forEach(header -> headers.remove(header.getKey()));
+        response.removed().forEach(name -> Headers.remove(headers, name));
+        response.headers().forEach(header -> Headers.remove(headers, header.getKey()));
         response.headers().forEach(header -> headers.add(header.getKey(), header.getValue()));
     }
 
@@ -135,10 +136,10 @@ final class KeyedRequests {
         target.setRawStatusCode(response.status());
         setHeaders(target, response);
         HttpHeaders headers = target.getHeaders();
-        headers.remove(HttpHeaders.TRANSFER_ENCODING);
+        Headers.remove(headers, HttpHeaders.TRANSFER_ENCODING);
         byte[] body = response.body();
         if (body.length == 0) {
-            headers.remove(HttpHeaders.CONTENT_LENGTH);
+            Headers.remove(headers, HttpHeaders.CONTENT_LENGTH);
             return target.setComplete();
         }
         headers.setContentLength(body.length);

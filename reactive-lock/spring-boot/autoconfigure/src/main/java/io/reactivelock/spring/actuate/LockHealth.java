@@ -1,0 +1,35 @@
+package io.reactivelock.spring.actuate;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.spi.LockBackend;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import reactor.core.publisher.Mono;
+
+/** The health check, which pings the backend. It takes no lock, because a held lock says nothing about health. */
+record LockHealth(LockClient locks, @Nullable LockBackend backend, LockActivity activity) {
+    /** Short, because the caller of the health endpoint waits for the ping. */
+    private static final Duration LIMIT = Duration.ofSeconds(1);
+
+    /**
+     * @param report converts the ping's failure, if any, and the details
+     */
+    <T> Mono<T> check(BiFunction<@Nullable Throwable, Map<String, Object>, T> report) {
+        return locks.ping(LIMIT).materialize().map(end -> report.apply(end.getThrowable(), details()));
+    }
+
+    private Map<String, Object> details() {
+        Map<String, Object> details = new LinkedHashMap<>();
+        if (backend != null) {
+            details.put("backend", AopUtils.getTargetClass(backend).getSimpleName());
+            details.put("consistency", backend.consistency());
+        }
+        details.put("heldLeases", activity.heldCount());
+        details.put("waiters", activity.waitingCount());
+        return details;
+    }
+}

@@ -1,0 +1,30 @@
+package io.reactivelock.spring.client;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Check that stops the start on an unsupported Spring Boot, which would skip parts of this library in silence. */
+final class BootVersion implements ApplicationContextInitializer<ConfigurableApplicationContext> {
+    private static final Pattern LINE = Pattern.compile("(\\d+)\\.(\\d+)");
+
+    @Override
+    public void initialize(ConfigurableApplicationContext context) {
+        if (!"false".equalsIgnoreCase(context.getEnvironment().getProperty("reactive-lock.enabled"))) {
+            require(SpringBootVersion.getVersion());
+        }
+    }
+
+    /** A repackaged Boot 2 has no version, and passes. */
+    static void require(@Nullable String version) {
+        Matcher line = LINE.matcher(String.valueOf(version));
+        if (line.lookingAt() && !line.group(1).equals("4") && !line.group().equals("3.5")) {
+            throw new StartupException(
+                    "Reactive Lock supports Spring Boot 3.5 and 4, but the application runs on " + version + ".",
+                    "Use one of these versions. Or remove the starter, and create a LockClient without it.");
+        }
+    }
+}
