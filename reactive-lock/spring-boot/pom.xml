@@ -14,6 +14,7 @@
   <modules>
     <module>autoconfigure</module>
     <module>starter</module>
+    <module>starter-jdbc</module>
     <module>test</module>
   </modules>
 

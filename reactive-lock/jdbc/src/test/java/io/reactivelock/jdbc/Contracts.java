@@ -1,5 +1,7 @@
 package io.reactivelock.jdbc;
 
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterEach;
 import static io.reactivelock.jdbc.Store.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
@@ -107,12 +109,27 @@ abstract class Contracts {
         assertThat(holder.release(held.name(), held.holder()).block(PATIENCE)).isTrue();
     }
 
+    /** Gives each test its own connections, so that its calls do not queue behind those of other tests. */
+    abstract class Alone {
+        final JdbcLockBackend own = store.backend();
+
+        @BeforeEach
+        void connect() {
+            own.connect().block(PATIENCE);
+        }
+
+        @AfterEach
+        void disconnect() {
+            own.close().block(PATIENCE);
+        }
+    }
+
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
-    class Locks implements WaitQueueContract, LockNotesContract, LockListingContract, DirectoryQueueContract {
+    class Locks extends Alone implements WaitQueueContract, LockNotesContract, LockListingContract, DirectoryQueueContract {
         @Override
         public LockBackend backend() {
-            return backend;
+            return own;
         }
 
         @Override
@@ -134,10 +151,10 @@ abstract class Contracts {
     @Nested
     @Tag("nightly")
     @Execution(ExecutionMode.CONCURRENT)
-    class Permits implements PermitHandOffContract, LockListingContract, DirectoryQueueContract {
+    class Permits extends Alone implements PermitHandOffContract, LockListingContract, DirectoryQueueContract {
         @Override
         public LockBackend backend() {
-            return PermitLocks.of(backend);
+            return PermitLocks.of(own);
         }
 
         @Override

@@ -19,10 +19,10 @@ import java.lang.annotation.Target;
  * }
  * }</pre>
  *
- * <p>The method must return a {@code Mono}, a {@code Flux} or another deferred reactive type, or be a suspending
- * function. Leadership is checked on subscription. The leader's lease is in the Reactor Context, and each term
- * starts with an advance of the application's guards, so that its writes are fenced. If the leadership is lost, the work is cancelled and fails with
- * {@link io.reactivelock.LeaseLostException}. Requires {@code reactive-lock-recipes}.
+ * <p>A reactive method checks the leadership on subscription, and has the leader's lease in the Reactor Context. A
+ * blocking method has the lease on its thread, and returns null or an empty {@code Optional} if it is skipped. Each term
+ * starts with an advance of the application's guards, so that its writes are fenced. If the leadership is lost, the work
+ * is stopped and fails with {@link io.reactivelock.LeaseLostException}. Requires {@code reactive-lock-recipes}.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

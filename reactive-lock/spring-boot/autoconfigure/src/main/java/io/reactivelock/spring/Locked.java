@@ -13,7 +13,7 @@ import java.lang.annotation.Target;
 import org.springframework.core.annotation.AliasFor;
 
 /**
- * Marks a reactive method that runs under a lock.
+ * Marks a method that runs under a lock.
  *
  * <pre>{@code
  * @Locked("item:#{#id}")
@@ -29,9 +29,12 @@ import org.springframework.core.annotation.AliasFor;
  * {@link LockClient#withLock} lists the other errors. An invalid lock name, or an expression that cannot be evaluated,
  * also fails the subscription.
  *
- * <p>The method must return {@code Mono}, {@code Flux}, Kotlin's {@code Flow} or another deferred type known to
- * Spring's {@code ReactiveAdapterRegistry}, or be a suspending function. Any other return type fails at startup, as
- * does an unparsable name, an invalid duration or an unknown profile.
+ * <p>A reactive method returns {@code Mono}, {@code Flux}, Kotlin's {@code Flow} or another deferred type known to
+ * Spring's {@code ReactiveAdapterRegistry}, or is a suspending function. A future or a stream fails at startup, as does
+ * an unparsable name, an invalid duration or an unknown profile.
+ *
+ * <p>Any other method blocks, and runs on the caller's thread as in {@code BlockingLockClient.withLock}. It reuses a
+ * lock that its thread holds already. Before it waits, it detaches the entities of an open-in-view request.
  *
  * <p>The bean's proxy acquires the lock, so a call from within the same object takes no lock, as with all Spring
  * advice. Methods that Spring would call without the proxy fail at startup: private, static and final methods,
@@ -118,7 +121,8 @@ public @interface Locked {
 
     /**
      * Controls whether a guard advances the fence to the lease's token before the method is called. Each write
-     * through the application's {@code ConnectionFactory} is then checked against that token.
+     * through the application's {@code ConnectionFactory}, or its {@code DataSource} for a blocking method, is then
+     * checked against that token.
      *
      * @return the fencing mode; by default, the method is fenced if the application uses a {@code FencingGuard}
      */
@@ -155,7 +159,7 @@ public @interface Locked {
     enum OnBusy {
         /** Waits for the lock, and fails with {@link LockTimeoutException} after the wait time. */
         WAIT,
-        /** Tries once, and completes empty without calling the method. */
+        /** Tries once, and skips the method. The result is then empty, or null for a blocking type that cannot be. */
         SKIP,
         /** Tries once, and fails with a {@link LockTimeoutException} that reports a wait time of zero. */
         FAIL

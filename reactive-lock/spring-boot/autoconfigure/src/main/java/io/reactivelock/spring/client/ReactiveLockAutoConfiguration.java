@@ -1,5 +1,7 @@
 package io.reactivelock.spring.client;
 
+import reactor.core.publisher.Mono;
+import io.reactivelock.jdbc.JdbcLockBackend;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
@@ -35,7 +37,7 @@ import org.springframework.core.env.Environment;
  * lifecycle, so locks keep working while the context is paused.
  */
 @AutoConfiguration(
-        after = {MySqlLockAutoConfiguration.class, PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class
+        after = {JdbcLockAutoConfiguration.class, MySqlLockAutoConfiguration.class, PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class
         })
 @Conditional(PropertyRule.ValidSwitches.class)
 @ConditionalOnClass(LockClient.class)
@@ -90,7 +92,9 @@ public final class ReactiveLockAutoConfiguration {
     static class GuardSchemaCheck {
         @Bean
         SchemaCheck<R2dbcFencingGuard> guardSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return new SchemaCheck<>(beans, R2dbcFencingGuard.class, SqlSchema::requireForGuard);
+            // Deferred, because a mock in the application's test returns null.
+            return new SchemaCheck<>(
+                    beans, R2dbcFencingGuard.class, guard -> SqlSchema.requireForGuard(Mono.defer(guard::verifySchema)));
         }
     }
 
@@ -109,6 +113,15 @@ public final class ReactiveLockAutoConfiguration {
         @Bean
         SchemaCheck<MySqlLockBackend> mySqlLockSchemaCheck(ConfigurableListableBeanFactory beans) {
             return new SchemaCheck<>(beans, MySqlLockBackend.class, SqlSchema::requireForLocks);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(JdbcLockBackend.class)
+    static class JdbcLockSchemaCheck {
+        @Bean
+        SchemaCheck<JdbcLockBackend> jdbcLockSchemaCheck(ConfigurableListableBeanFactory beans) {
+            return new SchemaCheck<>(beans, JdbcLockBackend.class, SqlSchema::requireForLocks);
         }
     }
 

@@ -1,5 +1,8 @@
 package io.reactivelock.spring.client;
 
+import org.springframework.util.ClassUtils;
+import java.util.stream.Stream;
+import java.sql.SQLException;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
@@ -40,6 +43,9 @@ enum SqlSchema {
 
     /** Codes for a missing privilege, and each PostgreSQL schema's own state for "not the owner". */
     private static final Set<String> FORBIDDEN = Set.of("42501", "FG009", "RL003", "1044", "1142", "1227", "1370");
+
+    private static final boolean HAS_R2DBC =
+            ClassUtils.isPresent("io.r2dbc.spi.R2dbcException", SqlSchema.class.getClassLoader());
 
     private final String owner;
     private final String property;
@@ -86,9 +92,8 @@ enum SqlSchema {
     }
 
     /** Fails if the guard's schema is absent. */
-    static Mono<Void> requireForGuard(R2dbcFencingGuard guard) {
-        // Deferred, because a mock in the application's test returns null.
-        return Mono.defer(guard::verifySchema).onErrorResume(failure -> !isGuardAbsent(failure), GUARD::warn);
+    static Mono<Void> requireForGuard(Mono<Void> verifySchema) {
+        return verifySchema.onErrorResume(failure -> !isGuardAbsent(failure), GUARD::warn);
     }
 
     /** Emits whether the guard's schema exists, in any version. Fails if the database does not reply. */
@@ -127,6 +132,8 @@ enum SqlSchema {
     @Nullable
     FailureAnalysis analyze(Throwable failure) {
         SqlDatabase database = isOfMySql(failure) ? SqlDatabase.MYSQL : SqlDatabase.POSTGRESQL;
+        boolean isOfJdbc = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(SQLException.class::isInstance);
         String byTheOwner = "let Flyway, Liquibase or an SQL client run the resource " + script(database) + " of "
                 + artifact(database) + " as the owner of the schema";
         if (isMissing(failure)) {
@@ -139,29 +146,40 @@ enum SqlSchema {
             return new FailureAnalysis(
                     "The application's database user lacks a permission for the schema of " + owner + ": "
                             + failure.getMessage() + ".",
-                    "Set " + property.formatted(database.id()) + "=never, and " + byTheOwner + ".",
+                    "Set " + property.formatted(isOfJdbc ? "jdbc" : database.id()) + "=never, and " + byTheOwner + ".",
                     failure);
         }
         return String.valueOf(failure.getMessage()).contains("createSchema")
                 ? new FailureAnalysis(
                         "The schema of " + owner + " could not be created: " + failure.getMessage() + ".",
                         "Check that the server is running, and check the address, database, user and password in"
-                                + " spring.r2dbc.*.",
+                                + (isOfJdbc ? " spring.datasource.*." : " spring.r2dbc.*."),
                         failure)
                 : null;
     }
 
     /** Returns MySQL's error number, because its SQLSTATEs are too coarse, or else the SQLSTATE. */
     private static String code(Throwable failure) {
-        if (!(failure.getCause() instanceof R2dbcException reply)) {
+        SQLException reply = reply(failure);
+        if (reply == null) {
             return "";
         }
-        return isOfMySql(failure) ? Integer.toString(reply.getErrorCode()) : Objects.toString(reply.getSqlState(), "");
+        return isOfMySql(failure) ? Integer.toString(reply.getErrorCode()) : Objects.toString(reply.getSQLState(), "");
     }
 
     /** PostgreSQL has no error numbers. Only MySQL's guard finds a missing object without an error of the server. */
     private static boolean isOfMySql(Throwable failure) {
-        return failure.getCause() == null
-                || (failure.getCause() instanceof R2dbcException reply && reply.getErrorCode() > 0);
+        SQLException reply = reply(failure);
+        return failure.getCause() == null || (reply != null && reply.getErrorCode() > 0);
+    }
+
+    /** Returns the server's error in the form of JDBC, whichever driver has received it. */
+    private static @Nullable SQLException reply(Throwable failure) {
+        if (failure.getCause() instanceof SQLException reply) {
+            return reply;
+        }
+        return HAS_R2DBC && failure.getCause() instanceof R2dbcException reply
+                ? new SQLException(reply.getMessage(), reply.getSqlState(), reply.getErrorCode())
+                : null;
     }
 }

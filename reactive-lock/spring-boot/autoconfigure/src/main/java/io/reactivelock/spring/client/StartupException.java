@@ -35,7 +35,8 @@ final class StartupException extends IllegalStateException {
                 message,
                 "The application requires its locks at startup (reactive-lock.warm-up=required), but " + message + ".",
                 "Check that Redis is running, and check the address, user and password in spring.data.redis.* or"
-                        + " reactive-lock.redis.url. For locks in a database, check the server and spring.r2dbc.*. To"
+                        + " reactive-lock.redis.url. For locks in a database, check the server, and spring.r2dbc.* or"
+                        + " spring.datasource.*. To"
                         + " start anyway and connect later, set reactive-lock.warm-up=on. On a slow network, raise"
                         + " reactive-lock.warm-up-timeout.",
                 cause);

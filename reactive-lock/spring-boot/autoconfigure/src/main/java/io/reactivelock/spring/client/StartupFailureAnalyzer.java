@@ -24,6 +24,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
     private static final String SPRING_DATA_REDIS = "org.springframework.data.redis.connection.RedisNode";
     private static final String GUARD = "io.reactivelock.fencing.FencingGuard";
     private static final String R2DBC_GUARD = "io.reactivelock.fencing.r2dbc.R2dbcFencingGuard";
+    private static final String JDBC_GUARD = "io.reactivelock.fencing.jdbc.JdbcFencingGuard";
     private static final String POOL = "io.r2dbc.spi.ConnectionFactory";
 
     private final BeanFactory beans;
@@ -66,7 +67,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
         if (failure instanceof LockBackendException && isPresent(POOL)) {
             return SqlSchema.LOCKS.analyze(failure);
         }
-        if (isPresent(POOL) && isPresent(GUARD) && failure instanceof FencingGuardException) {
+        if ((isPresent(POOL) || isPresent(JDBC_GUARD)) && isPresent(GUARD) && failure instanceof FencingGuardException) {
             return SqlSchema.GUARD.analyze(failure);
         }
         return null;
@@ -117,11 +118,17 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
     }
 
     private static Reason withoutRedis() {
+        if (isPresent("io.reactivelock.jdbc.JdbcLockBackend")) {
+            return new Reason(
+                    "locks on JDBC need a single or @Primary bean of type javax.sql.DataSource.",
+                    "Set spring.datasource.url, or define a JdbcLockBackend bean. For reactive-lock.redis.url, add"
+                            + " io.reactivelock:reactive-lock-redis.");
+        }
         if (isPresent("io.reactivelock.postgresql.PostgresLockBackend")) {
-            return noPool(SqlDatabase.POSTGRESQL, "PostgresLockBackend");
+            return noPool(SqlDatabase.POSTGRESQL);
         }
         if (isPresent("io.reactivelock.mysql.MySqlLockBackend")) {
-            return noPool(SqlDatabase.MYSQL, "MySqlLockBackend");
+            return noPool(SqlDatabase.MYSQL);
         }
         return new Reason(
                 "no backend is on the class path.",
@@ -129,11 +136,11 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
                         + " reactive-lock-postgresql or reactive-lock-mysql.");
     }
 
-    private static Reason noPool(SqlDatabase database, String backend) {
+    private static Reason noPool(SqlDatabase database) {
         return new Reason(
                 "locks in " + database.title() + " need a single or @Primary bean of type " + POOL + ".",
                 "Add the dependency org.springframework.boot:spring-boot-starter-data-r2dbc and set"
-                        + " spring.r2dbc.url. With JDBC or JPA, define a " + backend + " bean instead.");
+                        + " spring.r2dbc.url. With JDBC or JPA, use reactive-lock-spring-boot-starter-jdbc instead.");
     }
 
     private Reason noGuard() {

@@ -23,7 +23,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @ConditionalOnClass({LeaderElection.class, Advisor.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@Import(LockedAutoConfiguration.AutoProxy.class)
+@Import({LockedAutoConfiguration.AutoProxy.class, LockedAutoConfiguration.Blocking.class})
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 public final class LeaderOnlyAutoConfiguration {
     /** Outside {@code Locked}, so that only the leader takes the lock. */

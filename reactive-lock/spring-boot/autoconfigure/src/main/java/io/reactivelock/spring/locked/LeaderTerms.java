@@ -82,7 +82,7 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
 
     private void enrol(Method method) {
         try {
-            if (!ResultType.of(method).mayBeEmpty()) {
+            if (!ResultType.mayBeEmpty(method)) {
                 throw new IllegalArgumentException(
                         "a skipped call completes empty, but its return type cannot be empty");
             }
@@ -102,11 +102,18 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
         return annotation == null ? null : beans.resolveEmbeddedValue(annotation.value());
     }
 
-    /** Intercepts a call, and returns a publisher that checks on subscription whether this instance leads. */
-    Object invoke(MethodInvocation invocation) {
+    /** Intercepts a call, and runs it if this instance leads. A publisher checks that on each subscription. */
+    @Nullable
+    Object invoke(MethodInvocation invocation) throws Throwable {
         ProxyMethodInvocation call = LockedMethod.proxyCall(invocation);
         Object target = call.getThis();
         Method method = AopUtils.getMostSpecificMethod(call.getMethod(), target == null ? null : target.getClass());
+        if (BlockingResult.isBlocking(method)) {
+            BlockingResult blocking = new BlockingResult(method.getReturnType());
+            LeaderTerm term = term(method);
+            Object value = term == null ? null : BlockingScope.during(term, beans, blocking, call);
+            return value == null ? blocking.empty() : value;
+        }
         ResultType result = ResultType.of(method);
         Flux<Object> values = ifLeading(method, () -> work(call, result));
         return result.fromPublisher(result.isMany() ? values : values.singleOrEmpty());
@@ -123,10 +130,16 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
     /** Runs the work if this instance leads, and completes empty otherwise. */
     private <T> Flux<T> ifLeading(Method method, Supplier<Publisher<T>> work) {
         return Flux.defer(() -> {
-            Candidacy candidacy = candidacies.get(Objects.requireNonNull(name(method)));
-            LeaderTerm term = candidacy == null ? null : candidacy.term;
-            return term == null || !term.lease().isValid() ? Flux.empty() : during(term.lease(), term.fenced(), work);
+            LeaderTerm term = term(method);
+            return term == null ? Flux.empty() : during(term.lease(), term.fenced(), work);
         });
+    }
+
+    /** Returns the running term in the method's election, or null if this instance does not lead. */
+    private @Nullable LeaderTerm term(Method method) {
+        Candidacy candidacy = candidacies.get(Objects.requireNonNull(name(method)));
+        LeaderTerm term = candidacy == null ? null : candidacy.term;
+        return term != null && term.lease().isValid() ? term : null;
     }
 
     /** Starts the work only within the term, and cancels and fails it at the term's end, also at shutdown. (B17) */

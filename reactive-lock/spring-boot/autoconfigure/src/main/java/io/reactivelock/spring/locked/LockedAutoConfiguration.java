@@ -1,5 +1,9 @@
 package io.reactivelock.spring.locked;
 
+import org.springframework.util.ClassUtils;
+import org.springframework.context.annotation.Fallback;
+import org.springframework.context.annotation.Lazy;
+import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.LockClient;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.ProxyChecker.EarlyBeanChecker;
@@ -81,6 +85,21 @@ public final class LockedAutoConfiguration {
         @Override
         public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {
             AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(BlockingLockClient.class)
+    static class Blocking {
+        /** The annotations use this client even if the application defines another, which is injected instead. */
+        @Bean(BlockingScope.CLIENT)
+        @Lazy
+        @Fallback
+        static BlockingLockClient blockingLockClient(LockClient locks) {
+            boolean hasTransactions = ClassUtils.isPresent(
+                    "org.springframework.transaction.support.TransactionSynchronizationManager",
+                    Blocking.class.getClassLoader());
+            return BlockingLockClient.create(hasTransactions ? ThreadPreparingLockClient.of(locks) : locks);
         }
     }
 

@@ -1,14 +1,15 @@
 package io.reactivelock.spring.locked;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.Locked;
-import io.reactivelock.spring.locked.LockedMethod.MethodLock;
+import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -46,8 +47,9 @@ final class LockedMethods {
         this.beans = beans;
     }
 
-    /** Intercepts a call, and returns a publisher that acquires the locks on subscription. */
-    Object invoke(MethodInvocation invocation) {
+    /** Intercepts a call, and runs it under its locks, or returns a publisher that does so. */
+    @Nullable
+    Object invoke(MethodInvocation invocation) throws Throwable {
         ProxyMethodInvocation call = LockedMethod.proxyCall(invocation);
         Object target = call.getThis();
         Class<?> targetClass = target == null ? call.getMethod().getDeclaringClass() : target.getClass();
@@ -72,38 +74,46 @@ final class LockedMethods {
     }
 
     private LockedMethod read(Method method, Class<?> targetClass) {
-        ResultType result = null;
-        List<MethodLock> locks = new ArrayList<>();
-        for (MergedAnnotation<Locked> annotation : LockedAnnotations.find(method, targetClass)) {
-            result = resultType(annotation, method);
-            locks.add(lock(annotation, method));
+        List<MergedAnnotation<Locked>> annotations = LockedAnnotations.find(method, targetClass);
+        annotations.forEach(annotation -> checkSignature(annotation, method));
+        BeanFactoryResolver resolver = new BeanFactoryResolver(beans);
+        if (BlockingResult.isBlocking(method)) {
+            return new BlockingMethod(
+                    BlockingResult.of(method),
+                    annotations.stream()
+                            .map(each -> lock(each, method, locks -> BlockingScope.of(each, beans)))
+                            .toList(),
+                    resolver);
         }
-        return new LockedMethod(
-                Objects.requireNonNull(result, "a method without annotations"), locks, new BeanFactoryResolver(beans));
+        return new ReactiveMethod(
+                ResultType.of(method),
+                annotations.stream()
+                        .map(each -> lock(each, method, locks -> LockScope.of(each, locks, beans)))
+                        .toList(),
+                resolver);
     }
 
-    private static ResultType resultType(MergedAnnotation<Locked> annotation, Method method) {
+    private static void checkSignature(MergedAnnotation<Locked> annotation, Method method) {
         try {
             if (Modifier.isPrivate(method.getModifiers()) || Modifier.isStatic(method.getModifiers())) {
                 throw new IllegalArgumentException("a private or static method cannot be intercepted");
             }
-            ResultType result = ResultType.of(method);
-            if (annotation.getEnum("onBusy", Locked.OnBusy.class) == Locked.OnBusy.SKIP && !result.mayBeEmpty()) {
+            if (!ResultType.mayBeEmpty(method)
+                    && annotation.getEnum("onBusy", Locked.OnBusy.class) == Locked.OnBusy.SKIP) {
                 throw new IllegalArgumentException("onBusy = SKIP completes empty, but "
                         + method.getReturnType().getName() + " cannot be empty");
             }
-            return result;
         } catch (IllegalArgumentException e) {
             throw InvalidLockedException.of(
                     annotation,
                     method,
                     e,
-                    "Return a Mono or a Flux from a method that callers reach through the bean, or use"
-                            + " LockClient.withLock.");
+                    "Return a Mono, a Flux or a finished result from a method that callers reach through the bean, or"
+                            + " use LockClient.withLock.");
         }
     }
 
-    private MethodLock lock(MergedAnnotation<Locked> annotation, Method method) {
+    private <S> MethodLock<S> lock(MergedAnnotation<Locked> annotation, Method method, Function<LockClient, S> scope) {
         LockNameTemplate name = name(annotation, method);
         try {
             Terms terms = new Terms(annotation);
@@ -113,7 +123,7 @@ final class LockedMethods {
             request = name.constant().map(request::name).orElse(request);
             // Sends nothing without a subscription, but rejects settings that the backend does not support.
             Objects.requireNonNull(locks.tryAcquire(request));
-            return new MethodLock(name, request, LockScope.of(annotation, locks, beans));
+            return new MethodLock<>(name, request, scope.apply(locks));
         } catch (IllegalArgumentException | NoSuchBeanDefinitionException e) {
             throw InvalidLockedException.of(
                     annotation, method, e, "Correct the annotation, or the property or bean that it needs.");

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.locked;
 
+import java.util.Objects;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -28,7 +29,7 @@ final class ResultType {
     }
 
     /**
-     * @param method the method that is to run under a lock
+     * @param method a method that does not block
      * @throws IllegalArgumentException if a lock cannot span its result
      */
     static ResultType of(Method method) {
@@ -36,11 +37,7 @@ final class ResultType {
             return suspending(method);
         }
         Class<?> type = method.getReturnType();
-        ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type);
-        if (adapter == null) {
-            throw new IllegalArgumentException("it returns " + type.getName()
-                    + ", but must return a reactive type such as Mono or Flux; blocking methods are not supported");
-        }
+        ReactiveAdapter adapter = Objects.requireNonNull(ReactiveAdapterRegistry.getSharedInstance().getAdapter(type));
         if (!adapter.getDescriptor().isDeferred()
                 || DEFERRED.equals(adapter.getReactiveType().getName())) {
             throw new IllegalArgumentException("it returns " + type.getName()
@@ -55,6 +52,15 @@ final class ResultType {
         return new ResultType(adapter.isMultiValue(), adapter.getDescriptor().supportsEmpty(), adapter);
     }
 
+    /**
+     * Returns whether a method of either kind can be skipped.
+     *
+     * @throws IllegalArgumentException if a lock cannot span its result
+     */
+    static boolean mayBeEmpty(Method method) {
+        return BlockingResult.isBlocking(method) ? BlockingResult.of(method).mayBeEmpty() : of(method).mayBeEmpty;
+    }
+
     private static ResultType suspending(Method method) {
         if (!ClassUtils.isPresent(COROUTINES_TO_REACTOR, ResultType.class.getClassLoader())) {
             throw new IllegalArgumentException(
@@ -67,10 +73,6 @@ final class ResultType {
 
     boolean isMany() {
         return many;
-    }
-
-    boolean mayBeEmpty() {
-        return mayBeEmpty;
     }
 
     Mono<Object> one(@Nullable Object result) {

@@ -1,5 +1,10 @@
 package io.reactivelock.spring.web;
 
+import reactor.util.Logger;
+import java.util.stream.Stream;
+import java.util.Objects;
+import java.util.List;
+import java.sql.SQLException;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClientDisposedException;
@@ -26,12 +31,27 @@ record LockProblem(HttpStatus status, String type, String detail, boolean isRepe
     static final String CHECK = "Check the current state before you try again.";
     static final String USELESS = "Trying again will not help: the application must be fixed.";
 
+    /** Ends the search in a chain of causes that has a cycle. */
+    private static final int MOST_CAUSES = 32;
+
     /** Mapping for one family of exceptions. Each family is a bean, which exists only if its classes do. */
     @FunctionalInterface
     interface Family {
         /** Returns the problem, or null if the exception belongs to another family. */
         @Nullable
         LockProblem of(Throwable failure);
+    }
+
+    /** Also finds a guard's exception in the {@code SQLException} that frameworks have wrapped again. */
+    static @Nullable LockProblem find(List<Family> families, Throwable failure) {
+        Stream<Throwable> ofJdbc = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(MOST_CAUSES)
+                .filter(SQLException.class::isInstance)
+                .flatMap(sql -> Stream.ofNullable(sql.getCause()));
+        return Stream.concat(Stream.of(failure), ofJdbc)
+                .flatMap(cause -> families.stream().flatMap(family -> Stream.ofNullable(family.of(cause))))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Returns the problem for an exception of a lock, or null for any other. */
@@ -102,6 +122,17 @@ record LockProblem(HttpStatus status, String type, String detail, boolean isRepe
 
     private static LockProblem notRepeatable(HttpStatus status, String type, String detail) {
         return new LockProblem(status, type, detail, false);
+    }
+
+    /** Logs the lock name, which the response omits. A busy lock is not a fault, so it is logged at debug level. */
+    void log(Logger log, String prefix, URI instance, Throwable failure) {
+        if (status.value() == 500) {
+            log.error(prefix + status + " for " + instance, failure);
+        } else if (type.equals("busy")) {
+            log.debug("{}{}", prefix, failure.getMessage());
+        } else {
+            log.warn("{}{}: {}", prefix, status, failure.getMessage());
+        }
     }
 
     ProblemDetail detail(URI instance) {

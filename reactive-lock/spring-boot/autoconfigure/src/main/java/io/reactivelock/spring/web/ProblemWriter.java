@@ -2,8 +2,6 @@ package io.reactivelock.spring.web;
 
 import java.net.URI;
 import java.util.List;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
@@ -47,12 +45,12 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
 
     @Override
     public Mono<Void> handle(ServerWebExchange exchange, Throwable failure) {
-        LockProblem problem = problem(failure);
+        LockProblem problem = LockProblem.find(problems, failure);
         if (problem == null || exchange.getResponse().isCommitted()) {
             return Mono.error(failure);
         }
         URI instance = URI.create(exchange.getRequest().getPath().value());
-        log(exchange, problem, failure);
+        problem.log(LOG, exchange.getLogPrefix(), instance, failure);
         return ServerResponse.status(problem.status())
                 .contentType(MediaType.APPLICATION_PROBLEM_JSON)
                 .headers(headers -> {
@@ -62,27 +60,6 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
                 })
                 .bodyValue(problem.detail(instance))
                 .flatMap(response -> response.writeTo(exchange, context));
-    }
-
-    private @Nullable LockProblem problem(Throwable failure) {
-        return problems.stream()
-                .map(family -> family.of(failure))
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(null);
-    }
-
-    /** Logs the lock name, which the response omits. A busy lock is not a fault, so it is logged at debug level. */
-    private static void log(ServerWebExchange exchange, LockProblem problem, Throwable failure) {
-        String prefix = exchange.getLogPrefix();
-        if (problem.status().value() == 500) {
-            LOG.error(
-                    prefix + problem.status() + " for " + exchange.getRequest().getPath(), failure);
-        } else if (problem.type().equals("busy")) {
-            LOG.debug("{}{}", prefix, failure.getMessage());
-        } else {
-            LOG.warn("{}{}: {}", prefix, problem.status(), failure.getMessage());
-        }
     }
 
     private record WriterContext(List<HttpMessageWriter<?>> messageWriters) implements ServerResponse.Context {

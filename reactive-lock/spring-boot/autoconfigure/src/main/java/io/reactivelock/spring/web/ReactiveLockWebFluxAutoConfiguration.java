@@ -1,7 +1,7 @@
 package io.reactivelock.spring.web;
 
+import org.springframework.context.annotation.Import;
 import io.reactivelock.LockException;
-import io.reactivelock.fencing.FencingException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -10,7 +10,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
-import org.springframework.dao.DataAccessException;
 import org.springframework.http.codec.ServerCodecConfigurer;
 import org.springframework.web.reactive.DispatcherHandler;
 
@@ -21,6 +20,7 @@ import org.springframework.web.reactive.DispatcherHandler;
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnBooleanProperty(name = "reactive-lock.web.problem-details", matchIfMissing = true)
 @EnableConfigurationProperties(LockWebProperties.class)
+@Import(ProblemFamilies.class)
 public final class ReactiveLockWebFluxAutoConfiguration {
     /** Called by Spring. */
     ReactiveLockWebFluxAutoConfiguration() {}
@@ -30,22 +30,5 @@ public final class ReactiveLockWebFluxAutoConfiguration {
     ProblemWriter lockProblemWriter(
             ObjectProvider<LockProblem.Family> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
         return new ProblemWriter(problems.orderedStream().toList(), properties, codecs);
-    }
-
-    @Bean
-    LockProblem.Family acquireProblems() {
-        return LockProblem::ofLock;
-    }
-
-    @Bean
-    @ConditionalOnClass(FencingException.class)
-    LockProblem.Family guardProblems() {
-        return LockProblem::ofGuard;
-    }
-
-    @Bean
-    @ConditionalOnClass(DataAccessException.class)
-    LockProblem.Family unfencedProblems() {
-        return LockProblem::ofUnfencedWrite;
     }
 }

@@ -55,7 +55,9 @@ class LeaderOnlyTest {
 
     static class Blocking {
         @LeaderOnly("billing")
-        public void run() {}
+        public int run() {
+            return 1;
+        }
     }
 
     @Configuration(proxyBeanMethods = false)

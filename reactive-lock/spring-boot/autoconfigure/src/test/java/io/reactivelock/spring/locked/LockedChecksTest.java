@@ -1,5 +1,6 @@
 package io.reactivelock.spring.locked;
 
+import java.util.concurrent.Future;
 import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
 import static io.reactivelock.spring.locked.LockedContexts.leaseName;
 import static io.reactivelock.spring.locked.LockedContexts.withLocks;
@@ -53,9 +54,18 @@ class LockedChecksTest {
         }
     }
 
-    static class ReturnsNothing {
+    static class Pending {
         @Locked("a")
-        public void nothing() {}
+        public Future<String> pending() {
+            return new CompletableFuture<>();
+        }
+    }
+
+    static class SkipsANumber {
+        @Locked(name = "a", onBusy = Locked.OnBusy.SKIP)
+        public int count() {
+            return 1;
+        }
     }
 
     static class Eager {
@@ -200,13 +210,13 @@ class LockedChecksTest {
     }
 
     @Locked("a")
-    static class BlockingType {
+    static class StreamingType {
         public Mono<String> reactive() {
             return leaseName();
         }
 
-        public String blocking() {
-            return "done";
+        public Stream<String> lazy() {
+            return Stream.of("done");
         }
     }
 
@@ -230,12 +240,11 @@ class LockedChecksTest {
     static Stream<Arguments> broken() {
         return Stream.of(
                 Arguments.of(
-                        new Blocking(),
-                        "@Locked(\"a\") on " + Blocking.class.getName()
-                                + ".blocking: it returns java.lang.String, but must return a reactive type"),
-                Arguments.of(new ReturnsNothing(), "it returns void, but must return a reactive type"),
-                Arguments.of(
-                        new BlockingType(), ".blocking: it returns java.lang.String, but must return a reactive type"),
+                        new Pending(),
+                        "@Locked(\"a\") on " + Pending.class.getName()
+                                + ".pending: it returns java.util.concurrent.Future, whose work would go on"),
+                Arguments.of(new SkipsANumber(), "int cannot be empty"),
+                Arguments.of(new StreamingType(), ".lazy: it returns java.util.stream.Stream, whose work would go on"),
                 Arguments.of(new Eager(), "it returns java.util.concurrent.CompletableFuture, which starts eagerly"),
                 Arguments.of(new TooSpecial(), "it returns reactor.core.publisher.ConnectableFlux"),
                 Arguments.of(new NeverEmpty(), "io.reactivex.rxjava3.core.Single cannot be empty"),

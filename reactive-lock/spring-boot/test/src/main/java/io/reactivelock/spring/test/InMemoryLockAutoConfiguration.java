@@ -1,5 +1,6 @@
 package io.reactivelock.spring.test;
 
+import io.reactivelock.spring.client.JdbcLockAutoConfiguration;
 import io.reactivelock.LockClient;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.client.MySqlLockAutoConfiguration;
@@ -17,6 +18,7 @@ import org.springframework.context.annotation.Bean;
  */
 @AutoConfiguration(
         before = {
+            JdbcLockAutoConfiguration.class,
             MySqlLockAutoConfiguration.class,
             PostgresLockAutoConfiguration.class,
             RedisLockAutoConfiguration.class

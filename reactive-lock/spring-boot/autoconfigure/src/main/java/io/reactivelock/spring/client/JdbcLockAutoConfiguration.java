@@ -1,0 +1,62 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.jdbc.JdbcLockBackend;
+import io.reactivelock.spi.LockBackend;
+import javax.sql.DataSource;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportRuntimeHints;
+
+/**
+ * Auto-configuration of locks on the application's {@code DataSource}, if {@code reactive-lock-jdbc} is on the class
+ * path. It takes precedence over the other backends, unless {@code reactive-lock.redis.url} is set. It backs off if the
+ * application defines a {@link LockBackend} or a {@link LockClient}.
+ */
+@AutoConfiguration(
+        before = {MySqlLockAutoConfiguration.class, PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class},
+        afterName = {
+            "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
+            "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration"
+        })
+@ConditionalOnClass(JdbcLockBackend.class)
+@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@Conditional(LocksRedisUrl.IsUnset.class)
+@ConditionalOnSingleCandidate(DataSource.class)
+@ConditionalOnMissingBean({LockBackend.class, LockClient.class})
+@EnableConfigurationProperties({JdbcLockProperties.class, ReactiveLockProperties.class})
+@Import(StartUp.DatabaseInitializationOrder.class)
+@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
+public final class JdbcLockAutoConfiguration {
+    JdbcLockAutoConfiguration() {}
+
+    /** Runs after all database initializers, so that migration tools see the database unchanged. */
+    @Bean
+    @DependsOnDatabaseInitialization
+    JdbcLockBackend lockBackend(DataSource pool, JdbcLockProperties properties, ReactiveLockProperties all) {
+        JdbcLockBackend backend = properties.configured(create(pool));
+        if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
+            StartUp.await(SqlSchema.creatingForLocks(backend.createSchema()));
+        }
+        return backend;
+    }
+
+    private static JdbcLockBackend create(DataSource pool) {
+        try {
+            return JdbcLockBackend.create(pool);
+        } catch (IllegalArgumentException e) {
+            throw new StartupException(
+                    "Unsupported database for locks: " + e.getMessage() + ".",
+                    "Check spring.datasource.url, or define a LockBackend bean. In a test, @AutoConfigureReactiveLock"
+                            + " of reactive-lock-spring-boot-test provides in-memory locks.");
+        }
+    }
+}

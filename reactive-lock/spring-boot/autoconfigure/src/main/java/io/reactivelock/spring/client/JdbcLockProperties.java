@@ -1,0 +1,31 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.jdbc.JdbcLockBackend;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * Properties of locks on the {@code DataSource}. {@code JdbcLockBackend} validates their ranges.
+ *
+ * @param initializeSchema When to create the lock tables and routines. Defaults to 'reactive-lock.initialize-schema'.
+ * @param claimTime Time that a waiter has to claim a lock after a hand-off, from 10 ms to 1 minute.
+ * @param replyTimeout Maximum time that a call waits for a connection and its reply. Keep it below a third of the lease
+ *     time.
+ * @param polling Whether a client of MySQL or MariaDB polls for hand-offs, instead of sleeping in the server.
+ */
+@ConfigurationProperties("reactive-lock.jdbc")
+record JdbcLockProperties(
+        @Nullable InitializeSchema initializeSchema,
+        @DefaultValue("1s") Duration claimTime,
+        @DefaultValue("5s") Duration replyTimeout,
+        @DefaultValue("false") boolean polling) {
+    JdbcLockBackend configured(JdbcLockBackend backend) {
+        JdbcLockBackend claiming =
+                PropertyRule.apply("reactive-lock.jdbc.claim-time", claimTime, () -> backend.claimTime(claimTime));
+        JdbcLockBackend limited = PropertyRule.apply(
+                "reactive-lock.jdbc.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout));
+        return PropertyRule.apply("reactive-lock.jdbc.polling", polling, () -> limited.polling(polling));
+    }
+}

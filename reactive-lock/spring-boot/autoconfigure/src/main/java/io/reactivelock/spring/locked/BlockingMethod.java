@@ -1,0 +1,24 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.spring.locked.CallLocks.MethodLock;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.expression.BeanResolver;
+
+/** A method that runs on the caller's thread, inside the innermost of its locks. */
+record BlockingMethod(BlockingResult result, List<MethodLock<BlockingScope>> locks, BeanResolver beans)
+        implements LockedMethod {
+    @Override
+    public @Nullable Object invoke(ProxyMethodInvocation call) throws Throwable {
+        Object value = run(call, new CallLocks<>(locks, call, beans), 0);
+        return value == null ? result.empty() : value;
+    }
+
+    private @Nullable Object run(ProxyMethodInvocation call, CallLocks<BlockingScope> wanted, int held)
+            throws Throwable {
+        return held < wanted.size()
+                ? wanted.scope(held).run(wanted.request(held), lease -> run(call, wanted, held + 1))
+                : result.proceed(call);
+    }
+}

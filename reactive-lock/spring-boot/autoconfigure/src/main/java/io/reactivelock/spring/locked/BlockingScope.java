@@ -1,0 +1,80 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.BlockingLockClient.Work;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.locked.LockScope.GuardedScope;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.annotation.MergedAnnotation;
+import reactor.core.publisher.Mono;
+import javax.sql.DataSource;
+
+/** Strategy for running blocking work under one lock. Loaded only if {@code reactive-lock-blocking} is present. */
+record BlockingScope(Supplier<BlockingLockClient> client, Locked.OnBusy onBusy) {
+    /** Name of the client that prepares the thread's transaction and entities for each lock. */
+    static final String CLIENT = "reactiveLockBlockingClient";
+
+    /**
+     * @throws IllegalArgumentException if the annotation needs a guard that is missing or ambiguous
+     */
+    static BlockingScope of(MergedAnnotation<Locked> annotation, BeanFactory beans) {
+        BlockingLockClient locks = beans.getBean(CLIENT, BlockingLockClient.class);
+        Locked.OnBusy onBusy = annotation.getEnum("onBusy", Locked.OnBusy.class);
+        if (annotation.getEnum("fenced", Locked.Fencing.class) == Locked.Fencing.FALSE) {
+            return new BlockingScope(locks::unfenced, onBusy);
+        }
+        Mono<FencingGuard> guard = GuardedScope.guard(annotation, beans);
+        boolean isNamed = !annotation.getString("guard").isEmpty();
+        return new BlockingScope(
+                () -> BlockingCalls.awaitUninterruptibly(guard)
+                        .map(used -> advancing(isNamed ? locks.fencedOnlyBy(used) : locks, used))
+                        .orElse(locks),
+                onBusy);
+    }
+
+    /** A guard on JDBC advances on the work's own connection. A second connection could starve the holder. */
+    private static BlockingLockClient advancing(BlockingLockClient locks, FencingGuard guard) {
+        return guard.fence() instanceof DataSource ? locks : locks.guard(guard);
+    }
+
+    /** Returns null for skipped work. */
+    @Nullable
+    Object run(LockRequest request, Work<@Nullable Object, Throwable> work) throws Throwable {
+        BlockingCalls.requireBlockingThread("A blocking @Locked method");
+        BlockingLockClient locks = client.get();
+        Optional<Lease> own = HeldLock.current(request.name());
+        if (own.isPresent()) {
+            return locks.withLease(own.get(), work);
+        }
+        if (onBusy == Locked.OnBusy.WAIT) {
+            return locks.withLock(request, work);
+        }
+        Optional<Optional<Object>> result = locks.tryWithLock(request, lease -> Optional.ofNullable(work.run(lease)));
+        if (result.isEmpty() && onBusy == Locked.OnBusy.FAIL) {
+            throw new LockTimeoutException(request.name(), Duration.ZERO, null);
+        }
+        return result.flatMap(value -> value).orElse(null);
+    }
+
+    /** Runs a call within a leader's term, or returns null if the term ends before its fences have advanced. */
+    static @Nullable Object during(
+            LeaderTerm term, BeanFactory beans, BlockingResult result, ProxyMethodInvocation call) throws Throwable {
+        BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
+        BlockingCalls.awaitUninterruptibly(term.fenced());
+        Work<@Nullable Object, Throwable> work = lease -> result.proceed(call);
+        return term.lease().isValid()
+                ? beans.getBean(CLIENT, BlockingLockClient.class).withLease(term.lease(), work)
+                : null;
+    }
+}
