@@ -1,5 +1,6 @@
 package io.reactivelock.pgguard;
 
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
@@ -84,6 +85,7 @@ public final class VertxFencingGuard {
      * @return the guard
      */
     public static VertxFencingGuard create(Pool pool, FencingGuardOptions options) {
+        VertxVersion.require();
         return new VertxFencingGuard(Objects.requireNonNull(pool, "pool"), options, ClientInternals.isMySql(pool));
     }
 
@@ -96,6 +98,7 @@ public final class VertxFencingGuard {
      * @return the guard
      */
     public static VertxFencingGuard createForMySql(Pool pool, FencingGuardOptions options) {
+        VertxVersion.require();
         return new VertxFencingGuard(Objects.requireNonNull(pool, "pool"), options, true);
     }
 

@@ -1,5 +1,6 @@
 package io.reactivelock.pgguard;
 
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;

@@ -1,5 +1,6 @@
 package io.reactivelock.vertx;
 
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.EventLoopGroupProvider;
 import io.lettuce.core.resource.Transports;
@@ -42,6 +43,7 @@ public final class VertxEventLoops {
      * @throws IllegalStateException if only one of Lettuce and Vert.x uses a native transport
      */
     public static ClientResources clientResources(Vertx vertx) {
+        VertxVersion.require();
         VertxInternal owner = (VertxInternal) vertx;
         ContextInternal caller = owner.getContext();
         EventLoopGroup loops = caller == null ? owner.nettyEventLoopGroup() : caller.nettyEventLoop();

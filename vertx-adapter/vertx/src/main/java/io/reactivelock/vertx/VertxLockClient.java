@@ -1,5 +1,6 @@
 package io.reactivelock.vertx;
 
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
@@ -73,6 +74,7 @@ public final class VertxLockClient {
      * @return the client, which closes with the verticle that created it, or else with the Vertx
      */
     public static VertxLockClient create(Vertx vertx, LockBackend backend, LockClientOptions options) {
+        VertxVersion.require();
         Objects.requireNonNull(vertx, "vertx");
         VertxLockClient client = create(vertx, LockClient.create(backend, options));
         client.onEnd(done -> client.locks.close().subscribe(nothing -> {}, done::fail, done::succeed));
@@ -87,6 +89,7 @@ public final class VertxLockClient {
      * @return the client, which closes with the verticle that created it, or else with the Vertx
      */
     public static VertxLockClient create(Vertx vertx, LockClient locks) {
+        VertxVersion.require();
         VertxLockClient client = new VertxLockClient(vertx, locks);
         ContextInternal creator = client.vertx.getContext();
         CloseFuture owner = creator == null ? client.vertx.closeFuture() : creator.closeFuture();
@@ -98,7 +101,8 @@ public final class VertxLockClient {
 
     private void onEnd(Closeable end) {
         if (!ends.add(end)) {
-            end.close(Promise.promise());
+            // A promise here would make the JVM load a class of Vert.x 5 before the check of the version.
+            end.close((result, failure) -> {});
         }
     }
 

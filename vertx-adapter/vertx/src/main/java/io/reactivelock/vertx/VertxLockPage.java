@@ -1,5 +1,6 @@
 package io.reactivelock.vertx;
 
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.PageRequest;
 import io.reactivelock.operate.page.PageViewer;
@@ -42,6 +43,7 @@ public final class VertxLockPage implements Handler<HttpServerRequest> {
      * @return the handler
      */
     public static VertxLockPage create(Vertx vertx, LockPage page) {
+        VertxVersion.require();
         return new VertxLockPage(Objects.requireNonNull(vertx, "vertx"), Objects.requireNonNull(page, "page"));
     }
 

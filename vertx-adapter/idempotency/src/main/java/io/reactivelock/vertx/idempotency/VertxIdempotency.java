@@ -1,5 +1,6 @@
 package io.reactivelock.vertx.idempotency;
 
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.fencing.internal.SqlOnce;
 import io.reactivelock.fencing.internal.Transactions;
 import io.reactivelock.idempotency.IdempotencyOptions;
@@ -66,6 +67,7 @@ public final class VertxIdempotency implements AutoCloseable {
      * @return a new instance
      */
     public static VertxIdempotency create(Vertx vertx, Pool pool, IdempotencyOptions options) {
+        VertxVersion.require();
         boolean isMySql = ClientInternals.isMySql(Objects.requireNonNull(pool, "pool"));
         return new VertxIdempotency(vertx, new ClientPool(pool, isMySql), options);
     }
@@ -80,6 +82,7 @@ public final class VertxIdempotency implements AutoCloseable {
      * @return a new instance
      */
     public static VertxIdempotency createForMySql(Vertx vertx, Pool pool, IdempotencyOptions options) {
+        VertxVersion.require();
         return new VertxIdempotency(vertx, new ClientPool(pool, true), options);
     }
 

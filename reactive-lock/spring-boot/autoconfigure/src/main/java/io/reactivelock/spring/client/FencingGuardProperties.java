@@ -1,5 +1,7 @@
 package io.reactivelock.spring.client;
 
+import reactor.core.publisher.Mono;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import java.time.Duration;
 import java.util.Map;
@@ -40,6 +42,21 @@ record FencingGuardProperties(
             options = withReplyTimeout(withLockTimeout(options));
         }
         return withGrants(withIdleTimeout(options));
+    }
+
+    /** Blames a table's property for a failure of its enforcement. */
+    Mono<Void> enforcing(String table, Mono<Void> call) {
+        return call.onErrorMap(
+                e -> e instanceof IllegalArgumentException || isOfThisTable(e),
+                e -> PropertyRule.broken(
+                        PREFIX + "enforce." + table, enforce.getOrDefault(table, ""), String.valueOf(e.getMessage()), e));
+    }
+
+    /** Returns whether the table or its expression caused the error, rather than the schema or the connection. */
+    private static boolean isOfThisTable(Throwable error) {
+        return error instanceof FencingGuardException failure
+                && failure.kind() == FencingGuardException.Kind.PERMANENT
+                && !SqlSchema.GUARD.isMissing(failure);
     }
 
     private FencingGuardOptions withLockTimeout(FencingGuardOptions options) {

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.client;
 
-import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import java.util.Set;
 import org.springframework.beans.factory.InitializingBean;
@@ -36,24 +35,9 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
         R2dbcFencingGuard guard = guards.create(properties.options());
         Mono<Void> work = create ? guard.createSchema() : Mono.empty();
         for (var row : properties.enforce().entrySet()) {
-            work = work.then(enforced(guard, row.getKey(), row.getValue()));
+            work = work.then(properties.enforcing(row.getKey(), Mono.defer(() -> guard.enforce(row.getKey(), row.getValue()))));
         }
         StartUp.await(work);
-    }
-
-    private static Mono<Void> enforced(R2dbcFencingGuard guard, String table, String resource) {
-        return Mono.defer(() -> guard.enforce(table, resource))
-                .onErrorMap(
-                        e -> e instanceof IllegalArgumentException || isOfThisTable(e),
-                        e -> PropertyRule.broken(
-                                "reactive-lock.fencing.enforce." + table, resource, String.valueOf(e.getMessage()), e));
-    }
-
-    /** Returns whether the table or its expression caused the error, rather than the schema or the connection. */
-    private static boolean isOfThisTable(Throwable error) {
-        return error instanceof FencingGuardException failure
-                && failure.kind() == FencingGuardException.Kind.PERMANENT
-                && !SqlSchema.GUARD.isMissing(failure);
     }
 
     /**

@@ -5,7 +5,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.BlockingLockClient.Work;
-import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.spring.Locked;
@@ -20,10 +19,19 @@ import org.springframework.core.annotation.MergedAnnotation;
 import reactor.core.publisher.Mono;
 import javax.sql.DataSource;
 
-/** Strategy for running blocking work under one lock. Loaded only if {@code reactive-lock-blocking} is present. */
-record BlockingScope(Supplier<BlockingLockClient> client, Locked.OnBusy onBusy) {
+/**
+ * Strategy for running blocking work under one lock. Loaded only if {@code reactive-lock-blocking} is present.
+ *
+ * @param guard the name of the guard, empty for all, or null for work that is not fenced
+ */
+record BlockingScope(Supplier<BlockingLockClient> client, Locked.OnBusy onBusy, @Nullable String guard) {
     /** Name of the client that prepares the thread's transaction and entities for each lock. */
     static final String CLIENT = "reactiveLockBlockingClient";
+
+    /** The locks of the thread's annotations. Other leases of the same name may be permits, or serve several threads. */
+    private static final ThreadLocal<@Nullable Held> INNERMOST = new ThreadLocal<>();
+
+    private record Held(Lease lease, @Nullable String guard, @Nullable Held outer) {}
 
     /**
      * @throws IllegalArgumentException if the annotation needs a guard that is missing or ambiguous
@@ -32,15 +40,16 @@ record BlockingScope(Supplier<BlockingLockClient> client, Locked.OnBusy onBusy) 
         BlockingLockClient locks = beans.getBean(CLIENT, BlockingLockClient.class);
         Locked.OnBusy onBusy = annotation.getEnum("onBusy", Locked.OnBusy.class);
         if (annotation.getEnum("fenced", Locked.Fencing.class) == Locked.Fencing.FALSE) {
-            return new BlockingScope(locks::unfenced, onBusy);
+            return new BlockingScope(locks::unfenced, onBusy, null);
         }
         Mono<FencingGuard> guard = GuardedScope.guard(annotation, beans);
-        boolean isNamed = !annotation.getString("guard").isEmpty();
+        String name = annotation.getString("guard");
         return new BlockingScope(
                 () -> BlockingCalls.awaitUninterruptibly(guard)
-                        .map(used -> advancing(isNamed ? locks.fencedOnlyBy(used) : locks, used))
+                        .map(used -> advancing(name.isEmpty() ? locks : locks.fencedOnlyBy(used), used))
                         .orElse(locks),
-                onBusy);
+                onBusy,
+                name);
     }
 
     /** A guard on JDBC advances on the work's own connection. A second connection could starve the holder. */
@@ -52,11 +61,27 @@ record BlockingScope(Supplier<BlockingLockClient> client, Locked.OnBusy onBusy) 
     @Nullable
     Object run(LockRequest request, Work<@Nullable Object, Throwable> work) throws Throwable {
         BlockingCalls.requireBlockingThread("A blocking @Locked method");
-        BlockingLockClient locks = client.get();
-        Optional<Lease> own = HeldLock.current(request.name());
-        if (own.isPresent()) {
-            return locks.withLease(own.get(), work);
+        Held outer = INNERMOST.get();
+        Held same = outer;
+        while (same != null && !same.lease().name().equals(request.name())) {
+            same = same.outer();
         }
+        if (same != null && (guard == null || guard.equals(same.guard()))) {
+            return work.run(same.lease());
+        }
+        Work<@Nullable Object, Throwable> noted = lease -> {
+            INNERMOST.set(new Held(lease, guard, outer));
+            try {
+                return work.run(lease);
+            } finally {
+                INNERMOST.set(outer);
+            }
+        };
+        return same == null ? acquired(request, noted) : client.get().withLease(same.lease(), noted);
+    }
+
+    private @Nullable Object acquired(LockRequest request, Work<@Nullable Object, Throwable> work) throws Throwable {
+        BlockingLockClient locks = client.get();
         if (onBusy == Locked.OnBusy.WAIT) {
             return locks.withLock(request, work);
         }

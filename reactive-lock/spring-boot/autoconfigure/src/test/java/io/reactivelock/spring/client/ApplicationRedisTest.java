@@ -350,6 +350,9 @@ class ApplicationRedisTest {
                 RedisConnectionFactory.class.getClassLoader(),
                 new Class<?>[] {RedisConnectionFactory.class},
                 (me, call, its) -> {
+                    if (call.getName().equals("hashCode")) {
+                        return 0;
+                    }
                     throw new UnsupportedOperationException(call.getName());
                 });
     }

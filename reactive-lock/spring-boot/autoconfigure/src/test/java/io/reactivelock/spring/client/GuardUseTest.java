@@ -276,7 +276,7 @@ class GuardUseTest {
             return (R2dbcFencingGuard) Proxy.newProxyInstance(
                     MocksGuard.class.getClassLoader(),
                     new Class<?>[] {R2dbcFencingGuard.class},
-                    (me, call, its) -> null);
+                    (me, call, its) -> call.getName().equals("hashCode") ? 0 : null);
         }
     }
 

@@ -75,6 +75,8 @@ class OptionalLibrariesTest {
             "io.r2dbc.",
             "io.reactivelock.fencing.",
             "io.reactivelock.idempotency.",
+            "io.reactivelock.jdbc.",
+            "io.reactivelock.blocking.",
             "io.reactivelock.micrometer.",
             "io.reactivelock.mysql.",
             "io.reactivelock.operate.",
@@ -185,6 +187,23 @@ class OptionalLibrariesTest {
                             .block(PATIENCE);
                     assertThat(exchange.getResponse().getStatusCode()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
                 });
+    }
+
+    public static class BlockingShop {
+        @Locked("item")
+        public void sell() {}
+    }
+
+    @Test
+    @DisplayName("a blocking method fails at the start, and names its artifact")
+    void blockingMethod() {
+        Without loader = new Without(ALL_BUT_WEBFLUX);
+        application(loader)
+                .withBean(LockBackend.class, InMemoryLockBackend::create)
+                .withBean("shop", ClassUtils.resolveClassName(BlockingShop.class.getName(), loader))
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("a blocking method needs reactive-lock-spring-boot-starter-jdbc"));
     }
 
     @Test

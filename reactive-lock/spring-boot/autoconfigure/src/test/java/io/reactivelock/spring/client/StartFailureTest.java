@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import io.reactivelock.jdbc.JdbcLockBackend;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -102,7 +103,7 @@ class StartFailureTest {
     @DisplayName("locks in PostgreSQL without R2DBC")
     void noConnectionFactory(CapturedOutput output) {
         ClassLoader before =
-                ClassUtils.overrideThreadContextClassLoader(new FilteredClassLoader(RedisLockBackend.class));
+                ClassUtils.overrideThreadContextClassLoader(new FilteredClassLoader(RedisLockBackend.class, JdbcLockBackend.class));
         try {
             assertFails(new Class<?>[] {WantsLocks.class});
         } finally {

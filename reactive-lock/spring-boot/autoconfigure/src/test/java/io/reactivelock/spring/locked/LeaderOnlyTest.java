@@ -1,5 +1,8 @@
 package io.reactivelock.spring.locked;
 
+import static org.assertj.core.api.Assertions.fail;
+import io.reactivelock.blocking.HeldLock;
+import java.util.Optional;
 import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -47,13 +50,19 @@ class LeaderOnlyTest {
             return LockedContexts.token();
         }
 
+        @LeaderOnly("billing")
+        public Optional<Long> blockingToken(Runnable meanwhile) {
+            meanwhile.run();
+            return HeldLock.current().map(lease -> lease.token().value());
+        }
+
         @LeaderOnly("${election:billing}")
         public Mono<Long> work() {
             return work.asMono();
         }
     }
 
-    static class Blocking {
+    static class Counting {
         @LeaderOnly("billing")
         public int run() {
             return 1;
@@ -108,6 +117,21 @@ class LeaderOnlyTest {
     }
 
     @Test
+    @DisplayName("runs a blocking method under the term's lease, skips it elsewhere, and reports a lost term")
+    void runsBlockingWork() {
+        Billing leader = billing(start(Billing.class));
+        Billing follower = billing(start(Billing.class));
+
+        assertThat(leader.blockingToken(() -> {})).isEqualTo(leader.token().blockOptional(PATIENCE)).isPresent();
+        assertThat(follower.blockingToken(() -> fail("the follower ran"))).isEmpty();
+        assertThatThrownBy(() -> leader.blockingToken(() -> {
+                    server.endLease("billing");
+                    time.advanceTimeBy(Duration.ofSeconds(1));
+                }))
+                .isInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
     @DisplayName("cancels the work of a term that is lost, and says so")
     void endsWithTheTerm() {
         AnnotationConfigApplicationContext first = start(Billing.class);
@@ -142,8 +166,8 @@ class LeaderOnlyTest {
     }
 
     @Test
-    @DisplayName("is refused on a method whose work cannot be cancelled")
+    @DisplayName("is refused on a method whose result cannot be empty")
     void refusesWhatItCannotEnd() {
-        assertThatThrownBy(() -> start(Blocking.class)).hasStackTraceContaining("@LeaderOnly on");
+        assertThatThrownBy(() -> start(Counting.class)).hasStackTraceContaining("@LeaderOnly on");
     }
 }

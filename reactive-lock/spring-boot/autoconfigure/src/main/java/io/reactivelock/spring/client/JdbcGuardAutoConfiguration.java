@@ -1,0 +1,112 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardObserver;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import io.reactivelock.spring.client.StartUp.SchemaCheck;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Fallback;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
+import reactor.core.publisher.Mono;
+
+/**
+ * Auto-configuration that fences the application's {@code DataSource}, if {@code fencing-guard-jdbc} is on the class
+ * path. That artifact states the intent, so a missing schema fails the start.
+ */
+@AutoConfiguration(
+        after = FencingGuardAutoConfiguration.class,
+        afterName = {
+            "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
+            "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration"
+        })
+@ConditionalOnClass(JdbcFencingGuard.class)
+@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnBooleanProperty(name = "reactive-lock.fencing.enabled", matchIfMissing = true)
+@ConditionalOnSingleCandidate(DataSource.class)
+@EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
+@Import(StartUp.DatabaseInitializationOrder.class)
+@ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
+final class JdbcGuardAutoConfiguration {
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static FencedDataSources fencedDataSources(ConfigurableListableBeanFactory beans) {
+        return new FencedDataSources(
+                beans, () -> beans.getBean(FencingGuardProperties.class).options());
+    }
+
+    /**
+     * Runs after all database initializers, so that migration tools see the database unchanged.
+     *
+     * @param created makes Spring create the pool first
+     */
+    @Bean
+    @DependsOnDatabaseInitialization
+    FencedPool fencedPool(
+            DataSource created, FencedDataSources sources, FencingGuardProperties properties, ReactiveLockProperties all) {
+        FencedPool pool = sources.pool();
+        pool.identify();
+        // The general setting is ignored if the database has no guard.
+        if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())
+                && (pool.guard() != null || properties.initializeSchema() != null)) {
+            pool.requireGuard().createSchema();
+        }
+        return pool;
+    }
+
+    /** Supplies the guard to {@code @Locked} methods, which look this bean up by name. */
+    @Bean(name = "fencingGuardIfUsed", autowireCandidate = false)
+    @ConditionalOnMissingBean(value = FencingGuard.class, name = "fencingGuardIfUsed")
+    Mono<FencingGuard> jdbcGuardIfUsed(FencedPool pool) {
+        return Mono.fromSupplier(pool::guard);
+    }
+
+    /** Stays beside the application's own guards, which are injected instead. */
+    @Bean
+    @Lazy
+    @Fallback
+    JdbcFencingGuard jdbcFencingGuard(FencedPool pool) {
+        return pool.requireGuard();
+    }
+
+    /** Enforces the tables last, because JPA may create them. */
+    @Bean
+    @Lazy(false)
+    SmartInitializingSingleton jdbcGuardCompletion(
+            FencedPool pool,
+            FencedDataSources sources,
+            FencingGuardProperties properties,
+            ObjectProvider<FencingGuardObserver> observers) {
+        return () -> {
+            properties
+                    .enforce()
+                    .forEach((table, resource) -> StartUp.await(properties.enforcing(
+                            table, Mono.fromRunnable(() -> pool.requireGuard().enforce(table, resource)))));
+            sources.observers.resolve(observers);
+        };
+    }
+
+    @Bean
+    SchemaCheck<FencedPool> jdbcGuardSchemaCheck(ConfigurableListableBeanFactory beans) {
+        return new SchemaCheck<>(
+                beans,
+                FencedPool.class,
+                pool -> SqlSchema.requireForGuard(Mono.justOrEmpty(pool.guard())
+                        .doOnNext(JdbcFencingGuard::verifySchema)
+                        .then()));
+    }
+}

@@ -1,0 +1,79 @@
+package io.reactivelock.spring.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.PostgresServer;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+@ExtendWith(OutputCaptureExtension.class)
+class JpaOnPostgresTest extends JpaContract {
+    @Override
+    String newDatabase() {
+        PostgresServer server = PostgresServer.shared();
+        String schema = "shop_" + UUID.randomUUID().toString().replace("-", "");
+        String url = "jdbc:postgresql://%s:%d/%s?user=%s&password=%s&currentSchema=%s"
+                .formatted(
+                        server.host(), server.port(), server.database(), server.username(), server.password(), schema);
+        new JdbcTemplate(new DriverManagerDataSource(url)).execute("CREATE SCHEMA " + schema);
+        return url;
+    }
+
+    @Test
+    void explainsEachMissingSchema(CapturedOutput output) {
+        assertThatThrownBy(() -> application(newDatabase()).run("--reactive-lock.jdbc.initialize-schema=always"));
+        assertThat(output).contains("The schema of the fencing guard is missing");
+
+        assertThatThrownBy(() -> application(newDatabase()).run("--reactive-lock.fencing.initialize-schema=always"));
+        assertThat(output).contains("The schema of the locks is missing");
+    }
+
+    @Test
+    void enforcesATableThatJpaHasCreated() {
+        try (ConfigurableApplicationContext context = application(newDatabase())
+                .run("--reactive-lock.initialize-schema=always", "--reactive-lock.fencing.enforce.stock='item:' || sku")) {
+            JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
+            String insert = "INSERT INTO stock (sku, sold) VALUES ('a', 0)";
+
+            assertThatThrownBy(() -> sql.update(insert)).hasMessageContaining("item:a");
+            context.getBean(JpaShop.Sales.class).insert("a", () -> sql.update(insert));
+            context.getBean(JpaShop.Sales.class).sell("a", () -> {});
+
+            assertThat(sql.queryForObject("SELECT sold FROM stock", Integer.class)).isOne();
+        }
+    }
+
+    static class InMemoryLocks {
+        @Bean
+        LockBackend backend() {
+            return InMemoryLockBackend.create();
+        }
+    }
+
+    @Test
+    void keepsNoLocksInAnotherDatabaseAndLeavesItUnfenced(CapturedOutput output) {
+        String h2 = "jdbc:h2:mem:" + UUID.randomUUID();
+        assertThatThrownBy(() -> application(h2).run());
+        assertThat(output).contains("Unsupported database for locks").contains("but is for H2");
+
+        try (ConfigurableApplicationContext context =
+                application(h2, InMemoryLocks.class).run("--reactive-lock.initialize-schema=always")) {
+            JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
+            context.getBean(JpaShop.Sales.class)
+                    .insert("a", () -> sql.update("INSERT INTO stock (sku, sold) VALUES ('a', 0)"));
+
+            assertThat(sql.queryForObject("SELECT count(*) FROM stock", Integer.class)).isOne();
+            assertThat(output).contains("Writes to H2 are not fenced");
+        }
+    }
+}

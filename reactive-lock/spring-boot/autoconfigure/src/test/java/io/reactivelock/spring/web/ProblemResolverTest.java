@@ -1,0 +1,80 @@
+package io.reactivelock.spring.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.fencing.FencingGuardException;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.mock.web.MockHttpServletResponse;
+import org.springframework.test.web.servlet.MockMvc;
+import org.springframework.test.web.servlet.setup.MockMvcBuilders;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.servlet.config.annotation.EnableWebMvc;
+
+class ProblemResolverTest {
+    private final WebApplicationContextRunner application = new WebApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(ReactiveLockWebMvcAutoConfiguration.class))
+            .withUserConfiguration(Mvc.class);
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableWebMvc
+    @Import({Shop.class, HandlingShop.class})
+    static class Mvc {}
+
+    @RestController
+    static class Shop {
+        @GetMapping("/busy")
+        String busy() {
+            throw new LockTimeoutException("secret", Duration.ZERO, null);
+        }
+
+        @GetMapping("/unknown")
+        String unknown() {
+            Throwable guard = new FencingGuardException(FencingGuardException.Kind.UNKNOWN, "secret", null);
+            throw new DataAccessResourceFailureException("commit", new SQLException(guard));
+        }
+    }
+
+    @RestController
+    static class HandlingShop {
+        @GetMapping("/handled")
+        String busy() {
+            throw new LockTimeoutException("secret", Duration.ZERO, null);
+        }
+
+        @ExceptionHandler(LockTimeoutException.class)
+        String handle() {
+            return "own";
+        }
+    }
+
+    @Test
+    void answersWithProblemDetailsUnlessTheApplicationHandlesTheException() {
+        application.run(context -> {
+            MockMvc mvc = MockMvcBuilders.webAppContextSetup(context).build();
+            MockHttpServletResponse busy = send(mvc, "/busy");
+
+            assertThat(busy.getStatus()).isEqualTo(503);
+            assertThat(busy.getHeader("Retry-After")).isEqualTo("1");
+            assertThat(busy.getContentType()).isEqualTo("application/problem+json");
+            assertThat(busy.getContentAsString())
+                    .contains("urn:reactive-lock:busy")
+                    .doesNotContain("secret");
+            assertThat(send(mvc, "/unknown").getContentAsString()).contains("urn:reactive-lock:outcome-unknown");
+            assertThat(send(mvc, "/handled").getContentAsString()).isEqualTo("own");
+        });
+    }
+
+    private static MockHttpServletResponse send(MockMvc mvc, String path) throws Exception {
+        return mvc.perform(get(path)).andReturn().getResponse();
+    }
+}
