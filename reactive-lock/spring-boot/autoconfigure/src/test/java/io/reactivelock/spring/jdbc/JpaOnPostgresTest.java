@@ -45,7 +45,7 @@ class JpaOnPostgresTest extends JpaContract {
             JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
             String insert = "INSERT INTO stock (sku, sold) VALUES ('a', 0)";
 
-            assertThatThrownBy(() -> sql.update(insert)).hasMessageContaining("item:a");
+            assertThatThrownBy(() -> sql.update(insert)).hasMessageContaining("did not pass the guard");
             context.getBean(JpaShop.Sales.class).insert("a", () -> sql.update(insert));
             context.getBean(JpaShop.Sales.class).sell("a", () -> {});
 
