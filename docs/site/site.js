@@ -14,7 +14,7 @@ const CONTENTS = {
     ...docs('spring', 'spring-fencing', 'idempotency-spring', 'spring-properties', 'spring-integration'),
     ...docs('vertx', 'idempotency-vertx', 'quarkus'),
   ],
-  Stores: ['redis', 'postgresql', 'mysql', 'etcd', 'zookeeper', 'records', 'others', 'your-own'].map(
+  Stores: ['redis', 'postgresql', 'mysql', 'jdbc', 'etcd', 'zookeeper', 'records', 'others', 'your-own'].map(
     (name) => `docs/stores/${name}.md`,
   ),
   Operations: docs('operate', 'rlock'),

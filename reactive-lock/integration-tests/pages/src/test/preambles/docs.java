@@ -17,6 +17,7 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.tools.*;
 import io.reactivelock.hazelcast.HazelcastLockBackend;
+import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.mongodb.MongoLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.quorum.*;

@@ -67,6 +67,7 @@ public final class VertxOnce {
      * @return a new instance
      */
     public static VertxOnce create(Pool pool, String consumer, FencingGuardOptions options) {
+        VertxVersion.require();
         return create(pool, consumer, options, ClientInternals.isMySql(Objects.requireNonNull(pool, "pool")));
     }
 
@@ -80,6 +81,7 @@ public final class VertxOnce {
      * @return a new instance
      */
     public static VertxOnce createForMySql(Pool pool, String consumer, FencingGuardOptions options) {
+        VertxVersion.require();
         return create(pool, consumer, options, true);
     }
 

@@ -39,6 +39,7 @@ class ArtifactsTest {
             "reactive-lock-blocking",
             "reactive-lock-spring-boot-autoconfigure",
             "reactive-lock-spring-boot-starter",
+            "reactive-lock-spring-boot-starter-jdbc",
             "reactive-lock-spring-boot-test");
 
     private static final List<String> NETWORKED = List.of(

@@ -77,28 +77,23 @@ final class Program {
         }
     }
 
-    /** Returns what the program prints, with {@code \n} between its lines. */
-    String run(String mainClass) throws IOException, InterruptedException {
-        return call(List.of(
-                JAVA,
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-Xshare:auto",
-                "-Xmx256m",
-                "-cp",
-                classPath,
-                mainClass));
+    /** Starts the program, which the caller must end. */
+    Process start(String mainClass, Path output, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx256m", "-cp", classPath, mainClass));
+        command.addAll(List.of(arguments));
+        // a class path may be longer than a command line of Windows
+        Path file = Files.write(Path.of(output + ".arguments"), quoted(command));
+        ProcessBuilder builder =
+                new ProcessBuilder(JAVA, "@" + file).redirectErrorStream(true).redirectOutput(output.toFile());
+        builder.environment().putAll(environment);
+        return builder.start();
     }
 
-    private String call(List<String> command) throws IOException, InterruptedException {
-        // a class path may be longer than a command line of Windows
-        Path arguments = Files.write(folder.resolve("arguments.txt"), quoted(command.subList(1, command.size())));
+    /** Returns what the program prints, with {@code \n} between its lines. */
+    String run(String mainClass, String... arguments) throws IOException, InterruptedException {
         Path output = folder.resolve("output.txt");
-        ProcessBuilder builder = new ProcessBuilder(command.get(0), "@" + arguments)
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile());
-        builder.environment().putAll(environment);
-        Process process = builder.start();
+        Process process = start(mainClass, output, arguments);
         try {
             boolean ended = process.waitFor(2, TimeUnit.MINUTES);
             String said = Files.readString(output).replace("\r\n", "\n");
