@@ -91,7 +91,9 @@ class LockClientBeanTest {
         private static LockClient named(String name, LockClient client) {
             return (LockClient) Proxy.newProxyInstance(
                     LockClient.class.getClassLoader(), new Class<?>[] {LockClient.class}, (me, call, its) -> {
-                        ASKED.add(name + ' ' + call.getName());
+                        if (call.getDeclaringClass() != Object.class) {
+                            ASKED.add(name + ' ' + call.getName());
+                        }
                         return call.invoke(client, its);
                     });
         }
