@@ -88,6 +88,9 @@ record JdbcResult(Flux<Segment> segments) implements Result {
 
     private record Count(long value) implements UpdateCount {}
 
-    private record Warning(R2dbcException exception, int errorCode, @Nullable String sqlState, String message)
-            implements Message {}
+    private record Warning(
+            R2dbcException exception,
+            int errorCode,
+            @Nullable String sqlState,
+            String message) implements Message {}
 }

@@ -42,8 +42,9 @@ final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory>
         return Mono.defer(() -> {
             Mono<JdbcSession> attempt = open.cache();
             return attempt.timeout(replyTimeout.multipliedBy(2))
-                    .doOnError(e ->
-                            attempt.flatMap(JdbcSession::close).onErrorComplete().subscribe());
+                    .doOnError(e -> attempt.flatMap(JdbcSession::close)
+                            .onErrorComplete()
+                            .subscribe());
         });
     }
 

@@ -1,17 +1,16 @@
 package io.reactivelock.jdbc;
 
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.AfterEach;
 import static io.reactivelock.jdbc.Store.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.zaxxer.hikari.HikariDataSource;
-import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
-import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.DirectoryQueueContract;
+import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
@@ -26,7 +25,9 @@ import java.time.Duration;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -126,7 +127,8 @@ abstract class Contracts {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
-    class Locks extends Alone implements WaitQueueContract, LockNotesContract, LockListingContract, DirectoryQueueContract {
+    class Locks extends Alone
+            implements WaitQueueContract, LockNotesContract, LockListingContract, DirectoryQueueContract {
         @Override
         public LockBackend backend() {
             return own;

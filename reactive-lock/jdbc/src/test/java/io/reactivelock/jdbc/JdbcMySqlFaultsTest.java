@@ -1,5 +1,8 @@
 package io.reactivelock.jdbc;
 
+import io.reactivelock.testservers.MySqlExtension;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.Refusal;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -8,9 +11,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import io.reactivelock.testservers.MySqlServer;
-import io.reactivelock.testservers.MySqlFlavour;
-import io.reactivelock.testservers.MySqlExtension;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The default server with its own driver. */

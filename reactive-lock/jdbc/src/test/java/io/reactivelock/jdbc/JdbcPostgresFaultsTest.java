@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.Refusal;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -8,7 +9,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import io.reactivelock.testservers.PostgresServer;
 
 @Tag("nightly")
 class JdbcPostgresFaultsTest extends Faults {

@@ -1,6 +1,5 @@
 package io.reactivelock.pgguard;
 
-import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
@@ -16,6 +15,7 @@ import io.reactivelock.pgguard.internal.ClientPool;
 import io.reactivelock.pgguard.internal.Futures;
 import io.reactivelock.vertx.VertxLease;
 import io.reactivelock.vertx.VertxLockClient;
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;

@@ -1,6 +1,5 @@
 package io.reactivelock.pgguard;
 
-import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -10,6 +9,7 @@ import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
 import io.reactivelock.pgguard.internal.Futures;
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;

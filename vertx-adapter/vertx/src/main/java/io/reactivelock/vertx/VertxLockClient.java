@@ -1,6 +1,5 @@
 package io.reactivelock.vertx;
 
-import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
@@ -9,6 +8,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.vertx.core.Closeable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,9 +1,9 @@
 package io.reactivelock.vertx;
 
-import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.PageRequest;
 import io.reactivelock.operate.page.PageViewer;
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

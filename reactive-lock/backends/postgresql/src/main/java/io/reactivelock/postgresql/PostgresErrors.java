@@ -1,12 +1,12 @@
 package io.reactivelock.postgresql;
 
-import io.reactivelock.sql.internal.PostgresDrivers;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.NoConnectionException;
+import io.reactivelock.sql.internal.PostgresDrivers;
 import io.reactivelock.sql.internal.SqlValues;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,14 +1,14 @@
 package io.reactivelock.postgresql;
 
-import java.util.Optional;
-import io.reactivelock.sql.internal.PostgresDrivers;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendCall;
+import io.reactivelock.sql.internal.PostgresDrivers;
 import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.publisher.Flux;

@@ -2,6 +2,7 @@ package io.reactivelock.consumers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpResponse;
@@ -163,7 +164,9 @@ class JpaShopTest {
                 stopped.awaitOutput("Stopped", ++stops);
                 sales.confirm(SALES_DURING_A_STOP, second.resolve(path));
                 stopped.resume();
-                assertThat(sales.count(late.join())).as("the stopped sale is confirmed").isFalse();
+                assertThat(sales.count(late.join()))
+                        .as("the stopped sale is confirmed")
+                        .isFalse();
             }
             return sales;
         }

@@ -1,8 +1,9 @@
 package io.reactivelock.consumers;
 
-import io.reactivelock.testservers.RedisServer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
 import java.util.List;
 import org.apache.maven.shared.invoker.MavenInvocationException;
@@ -67,7 +68,8 @@ class OtherVersionsTest {
                         .source("Shop.java", APPLICATION)
                         .run(
                                 "shop.Shop",
-                                "--spring.data.redis.url=" + RedisServer.shared().uri(),
+                                "--spring.data.redis.url="
+                                        + RedisServer.shared().uri(),
                                 "--spring.datasource.url=" + database.url(),
                                 "--spring.datasource.username=" + database.username(),
                                 "--spring.datasource.password=" + database.password(),
@@ -97,7 +99,10 @@ class OtherVersionsTest {
                 }
                 """;
 
-        assertThat(Program.of(OLD_VERTX).source("Main.java", program).run("Main").lines())
+        assertThat(Program.of(OLD_VERTX)
+                        .source("Main.java", program)
+                        .run("Main")
+                        .lines())
                 .hasSize(3)
                 .allMatch(line -> line.startsWith("this adapter needs Vert.x 5"));
     }

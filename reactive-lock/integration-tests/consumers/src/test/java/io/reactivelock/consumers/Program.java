@@ -80,7 +80,13 @@ final class Program {
     /** Starts the program, which the caller must end. */
     Process start(String mainClass, Path output, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(
-                "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx256m", "-cp", classPath, mainClass));
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-Xshare:auto",
+                "-Xmx256m",
+                "-cp",
+                classPath,
+                mainClass));
         command.addAll(List.of(arguments));
         // a class path may be longer than a command line of Windows
         Path file = Files.write(Path.of(output + ".arguments"), quoted(command));

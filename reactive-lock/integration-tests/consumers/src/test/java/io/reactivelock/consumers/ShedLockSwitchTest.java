@@ -1,6 +1,7 @@
 package io.reactivelock.consumers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,8 +55,9 @@ class ShedLockSwitchTest {
         assertThat(jars(after(boot))).containsAll(jars(before(boot)));
         assertThat(added)
                 .isNotEmpty()
-                .allMatch(jar -> jar.matches(
-                        "(reactive-lock|fencing-guard|reactor-core|reactor-pool|reactive-streams|r2dbc-spi|jspecify)-.*"));
+                .allMatch(
+                        jar -> jar.matches(
+                                "(reactive-lock|fencing-guard|reactor-core|reactor-pool|reactive-streams|r2dbc-spi|jspecify)-.*"));
     }
 
     private static List<String> jars(String project) throws IOException {

@@ -1,6 +1,5 @@
 package io.reactivelock.vertx.idempotency;
 
-import io.reactivelock.vertx.internal.VertxVersion;
 import io.reactivelock.fencing.internal.SqlOnce;
 import io.reactivelock.fencing.internal.Transactions;
 import io.reactivelock.idempotency.IdempotencyOptions;
@@ -10,6 +9,7 @@ import io.reactivelock.idempotency.internal.Storage;
 import io.reactivelock.pgguard.VertxFencingGuard;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
+import io.reactivelock.vertx.internal.VertxVersion;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Route;

@@ -63,8 +63,8 @@ final class Boot3HealthAutoConfiguration {
 
         private Object report(@Nullable Throwable failure, Map<String, Object> details) {
             Class<?> health = ClassUtils.resolveClassName(HEALTH, beans.getBeanClassLoader());
-            Object builder = Objects.requireNonNull(
-                    ReflectionUtils.invokeMethod(ClassUtils.getMethod(health, "up"), null));
+            Object builder =
+                    Objects.requireNonNull(ReflectionUtils.invokeMethod(ClassUtils.getMethod(health, "up"), null));
             Class<?> type = builder.getClass();
             if (failure != null) {
                 ReflectionUtils.invokeMethod(ClassUtils.getMethod(type, "down", Throwable.class), builder, failure);

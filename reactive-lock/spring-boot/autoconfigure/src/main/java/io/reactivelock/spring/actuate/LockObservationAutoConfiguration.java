@@ -22,7 +22,10 @@ import org.springframework.context.annotation.Bean;
 /** Auto-configuration that observes the lock client, if there is an {@link ObservationRegistry}. */
 @AutoConfiguration(
         after = LockMetricsAutoConfiguration.class,
-        afterName = {"org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration", "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration"})
+        afterName = {
+            "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration",
+            "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration"
+        })
 @ConditionalOnClass({LockObservations.class, ObservationRegistry.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnBean(ObservationRegistry.class)

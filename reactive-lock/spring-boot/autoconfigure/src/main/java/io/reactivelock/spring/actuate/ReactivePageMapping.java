@@ -1,10 +1,9 @@
 package io.reactivelock.spring.actuate;
 
-import org.springframework.http.HttpStatusCode;
-import io.reactivelock.spring.internal.Headers;
 import io.reactivelock.operate.page.PageReply;
 import io.reactivelock.operate.page.PageRequest;
 import io.reactivelock.spring.actuate.LocksPage.Csrf;
+import io.reactivelock.spring.internal.Headers;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 import java.util.Optional;
@@ -16,7 +15,7 @@ import org.springframework.core.codec.ByteArrayDecoder;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.core.io.buffer.DataBufferLimitException;
 import org.springframework.http.HttpHeaders;
-import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
 import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.http.server.reactive.ServerHttpResponse;
 import org.springframework.http.server.reactive.observation.ServerRequestObservationContext;

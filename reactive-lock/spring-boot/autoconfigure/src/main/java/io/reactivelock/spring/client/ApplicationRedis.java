@@ -1,13 +1,12 @@
 package io.reactivelock.spring.client;
 
-import org.springframework.boot.context.properties.bind.Binder;
-import java.time.Duration;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.SocketOptions;
 import io.lettuce.core.SslOptions;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.resource.ClientResources;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +18,7 @@ import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.core.env.Environment;
 import org.springframework.data.redis.connection.ReactiveRedisConnectionFactory;
@@ -129,9 +129,14 @@ final class ApplicationRedis {
      * Boot's Redis settings: the connection details and {@code spring.data.redis}. They are used if the application
      * does not use Lettuce.
      */
-    record BootSettings(RedisDetails details, Environment environment, @Nullable ClientResources resources) {
+    record BootSettings(
+            RedisDetails details,
+            Environment environment,
+            @Nullable ClientResources resources) {
         private <T> @Nullable T property(String name, Class<T> type) {
-            return Binder.get(environment).bind("spring.data.redis." + name, type).orElse(null);
+            return Binder.get(environment)
+                    .bind("spring.data.redis." + name, type)
+                    .orElse(null);
         }
 
         /** Returns whether an address is configured, as opposed to the default of localhost. */
@@ -234,9 +239,8 @@ final class ApplicationRedis {
             ClientOptions.Builder options = ClientOptions.builder().timeoutOptions(TimeoutOptions.enabled());
             Duration connectTimeout = property("connect-timeout", Duration.class);
             if (connectTimeout != null) {
-                options.socketOptions(SocketOptions.builder()
-                        .connectTimeout(connectTimeout)
-                        .build());
+                options.socketOptions(
+                        SocketOptions.builder().connectTimeout(connectTimeout).build());
             }
             SslBundle bundle = sslBundle();
             if (bundle != null) {

@@ -103,7 +103,8 @@ final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
 
     private List<String> preferring(List<String> names, Predicate<BeanDefinition> property) {
         List<String> preferred = names.stream()
-                .filter(name -> beans.containsBeanDefinition(name) && property.test(beans.getMergedBeanDefinition(name)))
+                .filter(name ->
+                        beans.containsBeanDefinition(name) && property.test(beans.getMergedBeanDefinition(name)))
                 .toList();
         return preferred.isEmpty() ? names : preferred;
     }

@@ -25,7 +25,11 @@ import reactor.core.publisher.Mono;
  * {@code fencing-guard-mysql} on its MySQL or MariaDB. The guard is lazy, so an application on another database starts
  * unless a bean requests the guard. It is created after all database initializers, including its own.
  */
-@AutoConfiguration(afterName = {"org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration", "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"})
+@AutoConfiguration(
+        afterName = {
+            "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
+            "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"
+        })
 @ConditionalOnClass({R2dbcFencingGuard.class, ConnectionFactory.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnBooleanProperty(name = "reactive-lock.fencing.enabled", matchIfMissing = true)

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.client;
 
-import reactor.core.publisher.Mono;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import java.time.Duration;
@@ -8,6 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import reactor.core.publisher.Mono;
 
 /**
  * Properties of the fencing guard. {@code FencingGuardOptions} validates their ranges.
@@ -49,7 +49,10 @@ record FencingGuardProperties(
         return call.onErrorMap(
                 e -> e instanceof IllegalArgumentException || isOfThisTable(e),
                 e -> PropertyRule.broken(
-                        PREFIX + "enforce." + table, enforce.getOrDefault(table, ""), String.valueOf(e.getMessage()), e));
+                        PREFIX + "enforce." + table,
+                        enforce.getOrDefault(table, ""),
+                        String.valueOf(e.getMessage()),
+                        e));
     }
 
     /** Returns whether the table or its expression caused the error, rather than the schema or the connection. */

@@ -35,7 +35,8 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
         R2dbcFencingGuard guard = guards.create(properties.options());
         Mono<Void> work = create ? guard.createSchema() : Mono.empty();
         for (var row : properties.enforce().entrySet()) {
-            work = work.then(properties.enforcing(row.getKey(), Mono.defer(() -> guard.enforce(row.getKey(), row.getValue()))));
+            work = work.then(
+                    properties.enforcing(row.getKey(), Mono.defer(() -> guard.enforce(row.getKey(), row.getValue()))));
         }
         StartUp.await(work);
     }

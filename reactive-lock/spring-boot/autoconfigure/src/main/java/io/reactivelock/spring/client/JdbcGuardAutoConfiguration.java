@@ -57,7 +57,10 @@ final class JdbcGuardAutoConfiguration {
     @Bean
     @DependsOnDatabaseInitialization
     FencedPool fencedPool(
-            DataSource created, FencedDataSources sources, FencingGuardProperties properties, ReactiveLockProperties all) {
+            DataSource created,
+            FencedDataSources sources,
+            FencingGuardProperties properties,
+            ReactiveLockProperties all) {
         FencedPool pool = sources.pool();
         pool.identify();
         // The general setting is ignored if the database has no guard.

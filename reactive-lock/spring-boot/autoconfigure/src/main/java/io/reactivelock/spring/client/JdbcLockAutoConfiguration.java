@@ -22,7 +22,11 @@ import org.springframework.context.annotation.ImportRuntimeHints;
  * application defines a {@link LockBackend} or a {@link LockClient}.
  */
 @AutoConfiguration(
-        before = {MySqlLockAutoConfiguration.class, PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class},
+        before = {
+            MySqlLockAutoConfiguration.class,
+            PostgresLockAutoConfiguration.class,
+            RedisLockAutoConfiguration.class
+        },
         // Spring evaluates the conditions of all classes with a common import at the first of them, R2DBC's too.
         afterName = {
             "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",

@@ -31,7 +31,10 @@ import org.springframework.util.ClassUtils;
  */
 @AutoConfiguration(
         before = {PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class},
-        afterName = {"org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration", "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"})
+        afterName = {
+            "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
+            "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"
+        })
 @ConditionalOnClass({MySqlLockBackend.class, ConnectionFactory.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @Conditional({LocksRedisUrl.IsUnset.class, MySqlLockAutoConfiguration.PostgresIsNotMeant.class})

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.client;
 
-import org.springframework.util.ClassUtils;
 import java.lang.annotation.Annotation;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -21,6 +20,7 @@ import org.springframework.data.repository.config.RepositoryConfigurationExtensi
 import org.springframework.data.repository.core.RepositoryMetadata;
 import org.springframework.data.repository.core.support.RepositoryFactorySupport;
 import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.util.ClassUtils;
 
 /**
  * Auto-configuration that finds R2DBC repositories as Boot does without the starter. The starter brings Spring Data
@@ -28,7 +28,10 @@ import org.springframework.r2dbc.core.DatabaseClient;
  * repositories, so all of them belong to R2DBC.
  */
 @AutoConfiguration(
-        afterName = {"org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcAutoConfiguration", "org.springframework.boot.autoconfigure.data.r2dbc.R2dbcDataAutoConfiguration"},
+        afterName = {
+            "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcAutoConfiguration",
+            "org.springframework.boot.autoconfigure.data.r2dbc.R2dbcDataAutoConfiguration"
+        },
         beforeName = {PlainRepositoriesAutoConfiguration.OF_BOOT_4, PlainRepositoriesAutoConfiguration.OF_BOOT_3})
 @ConditionalOnClass(
         value = {R2dbcRepositoryFactoryBean.class, DatabaseClient.class},
@@ -36,11 +39,16 @@ import org.springframework.r2dbc.core.DatabaseClient;
 @ConditionalOnBean(DatabaseClient.class)
 @ConditionalOnBooleanProperty(name = "spring.data.r2dbc.repositories.enabled", matchIfMissing = true)
 @ConditionalOnMissingBean(R2dbcRepositoryFactoryBean.class)
-@Conditional({PlainRepositoriesAutoConfiguration.BootFindsRepositories.class, PlainRepositoriesAutoConfiguration.NoThirdStore.class})
+@Conditional({
+    PlainRepositoriesAutoConfiguration.BootFindsRepositories.class,
+    PlainRepositoriesAutoConfiguration.NoThirdStore.class
+})
 @Import(PlainRepositoriesAutoConfiguration.Registrar.class)
 final class PlainRepositoriesAutoConfiguration {
-    static final String OF_BOOT_4 = "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcRepositoriesAutoConfiguration";
-    static final String OF_BOOT_3 = "org.springframework.boot.autoconfigure.data.r2dbc.R2dbcRepositoriesAutoConfiguration";
+    static final String OF_BOOT_4 =
+            "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcRepositoriesAutoConfiguration";
+    static final String OF_BOOT_3 =
+            "org.springframework.boot.autoconfigure.data.r2dbc.R2dbcRepositoriesAutoConfiguration";
 
     static final class BootFindsRepositories implements Condition {
         @Override

@@ -23,7 +23,10 @@ import org.springframework.context.annotation.ImportRuntimeHints;
  */
 @AutoConfiguration(
         before = RedisLockAutoConfiguration.class,
-        afterName = {"org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration", "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"})
+        afterName = {
+            "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
+            "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"
+        })
 @ConditionalOnClass({PostgresLockBackend.class, ConnectionFactory.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @Conditional(LocksRedisUrl.IsUnset.class)

@@ -1,12 +1,11 @@
 package io.reactivelock.spring.client;
 
-import reactor.core.publisher.Mono;
-import io.reactivelock.jdbc.JdbcLockBackend;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -30,6 +29,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
+import reactor.core.publisher.Mono;
 
 /**
  * Auto-configuration of a {@link LockClient} on the available {@link LockBackend}, and of {@link LockProfiles}. Closing
@@ -37,7 +37,11 @@ import org.springframework.core.env.Environment;
  * lifecycle, so locks keep working while the context is paused.
  */
 @AutoConfiguration(
-        after = {JdbcLockAutoConfiguration.class, MySqlLockAutoConfiguration.class, PostgresLockAutoConfiguration.class, RedisLockAutoConfiguration.class
+        after = {
+            JdbcLockAutoConfiguration.class,
+            MySqlLockAutoConfiguration.class,
+            PostgresLockAutoConfiguration.class,
+            RedisLockAutoConfiguration.class
         })
 @Conditional(PropertyRule.ValidSwitches.class)
 @ConditionalOnClass(LockClient.class)
@@ -94,7 +98,9 @@ public final class ReactiveLockAutoConfiguration {
         SchemaCheck<R2dbcFencingGuard> guardSchemaCheck(ConfigurableListableBeanFactory beans) {
             // Deferred, because a mock in the application's test returns null.
             return new SchemaCheck<>(
-                    beans, R2dbcFencingGuard.class, guard -> SqlSchema.requireForGuard(Mono.defer(guard::verifySchema)));
+                    beans,
+                    R2dbcFencingGuard.class,
+                    guard -> SqlSchema.requireForGuard(Mono.defer(guard::verifySchema)));
         }
     }
 

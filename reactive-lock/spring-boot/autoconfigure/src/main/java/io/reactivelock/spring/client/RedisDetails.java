@@ -49,7 +49,9 @@ record RedisDetails(Class<?> type, @Nullable Object target) {
     @Nullable
     RedisDetails part(String getter) {
         Object part = get(getter, Object.class);
-        return part == null ? null : new RedisDetails(ClassUtils.getMethod(type, getter).getReturnType(), part);
+        return part == null
+                ? null
+                : new RedisDetails(ClassUtils.getMethod(type, getter).getReturnType(), part);
     }
 
     List<RedisNode> nodes() {

@@ -1,8 +1,5 @@
 package io.reactivelock.spring.client;
 
-import org.springframework.core.type.AnnotatedTypeMetadata;
-import org.springframework.context.annotation.ConditionContext;
-import org.springframework.context.annotation.Condition;
 import io.lettuce.core.resource.ClientResources;
 import io.reactivelock.LockClient;
 import io.reactivelock.redis.RedisLockBackend;
@@ -21,10 +18,13 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /**
@@ -33,7 +33,11 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  * and on shutdown before the locks are released. No connection factory or template is exposed. Backs off if the
  * application defines a {@link LockBackend} or a {@link LockClient}.
  */
-@AutoConfiguration(afterName = {"org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration", "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration"})
+@AutoConfiguration(
+        afterName = {
+            "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration",
+            "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration"
+        })
 @ConditionalOnClass(RedisLockBackend.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
@@ -81,7 +85,11 @@ public final class RedisLockAutoConfiguration {
 
     /** Backend on a client with the settings of the application's Redis client. */
     @Configuration(proxyBeanMethods = false)
-    @Conditional({LocksRedisUrl.IsUnset.class, RedisLockAutoConfiguration.BootKnowsRedis.class, RedisLockAutoConfiguration.HasRedis.class})
+    @Conditional({
+        LocksRedisUrl.IsUnset.class,
+        RedisLockAutoConfiguration.BootKnowsRedis.class,
+        RedisLockAutoConfiguration.HasRedis.class
+    })
     @ConditionalOnClass(LettuceConnectionFactory.class)
     @ImportRuntimeHints({LockRedisClient.Hints.class, RedisDetails.Hints.class})
     static class ByApplicationRedis {
@@ -92,7 +100,8 @@ public final class RedisLockAutoConfiguration {
                 ObjectProvider<ClientResources> resources) {
             Class<?> type = RedisDetails.type(beans.getBeanClassLoader()).orElseThrow();
             // Without Boot's auto-configuration, only the connection factory has the address.
-            RedisDetails details = new RedisDetails(type, beans.getBeanProvider(type).getIfAvailable());
+            RedisDetails details =
+                    new RedisDetails(type, beans.getBeanProvider(type).getIfAvailable());
             var settings = new ApplicationRedis.BootSettings(details, environment, resources.getIfUnique());
             return new LockRedisClient(new ApplicationRedis(beans, settings).connectionFactory());
         }

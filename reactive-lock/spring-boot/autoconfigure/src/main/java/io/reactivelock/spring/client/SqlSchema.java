@@ -1,18 +1,18 @@
 package io.reactivelock.spring.client;
 
-import org.springframework.util.ClassUtils;
-import java.util.stream.Stream;
-import java.sql.SQLException;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
+import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
@@ -132,8 +132,8 @@ enum SqlSchema {
     @Nullable
     FailureAnalysis analyze(Throwable failure) {
         SqlDatabase database = isOfMySql(failure) ? SqlDatabase.MYSQL : SqlDatabase.POSTGRESQL;
-        boolean isOfJdbc = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .anyMatch(SQLException.class::isInstance);
+        boolean isOfJdbc =
+                Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(SQLException.class::isInstance);
         String byTheOwner = "let Flyway, Liquibase or an SQL client run the resource " + script(database) + " of "
                 + artifact(database) + " as the owner of the schema";
         if (isMissing(failure)) {

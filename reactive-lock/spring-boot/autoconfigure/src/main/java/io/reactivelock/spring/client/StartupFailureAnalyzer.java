@@ -67,7 +67,9 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
         if (failure instanceof LockBackendException && isPresent(POOL)) {
             return SqlSchema.LOCKS.analyze(failure);
         }
-        if ((isPresent(POOL) || isPresent(JDBC_GUARD)) && isPresent(GUARD) && failure instanceof FencingGuardException) {
+        if ((isPresent(POOL) || isPresent(JDBC_GUARD))
+                && isPresent(GUARD)
+                && failure instanceof FencingGuardException) {
             return SqlSchema.GUARD.analyze(failure);
         }
         return null;
@@ -109,7 +111,8 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
         }
         return new Reason(
                 "no Redis address is configured.",
-                (isPresent(SPRING_DATA_REDIS) && (isPresent(RedisDetails.OF_BOOT_4) || isPresent(RedisDetails.OF_BOOT_3))
+                (isPresent(SPRING_DATA_REDIS)
+                                        && (isPresent(RedisDetails.OF_BOOT_4) || isPresent(RedisDetails.OF_BOOT_3))
                                 ? "Boot's DataRedisAutoConfiguration was excluded or did not match. Enable it, or"
                                 : "Add the dependency org.springframework.boot:spring-boot-starter-data-redis-reactive, or")
                         + " set reactive-lock.redis.url=redis://HOST:6379, or define a bean of type "

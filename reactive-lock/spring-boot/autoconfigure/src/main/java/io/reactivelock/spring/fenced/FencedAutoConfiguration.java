@@ -22,10 +22,15 @@ import org.springframework.transaction.ReactiveTransactionManager;
  * start of a transaction ({@code reactive-lock.fencing.transactions}), and of the exceptions for rejected writes.
  */
 @AutoConfiguration(
-        afterName = {"org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration", "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"},
+        afterName = {
+            "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
+            "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration"
+        },
         beforeName = {
-            "org.springframework.boot.r2dbc.autoconfigure.R2dbcTransactionManagerAutoConfiguration", "org.springframework.boot.autoconfigure.r2dbc.R2dbcTransactionManagerAutoConfiguration",
-            "org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration", "org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration"
+            "org.springframework.boot.r2dbc.autoconfigure.R2dbcTransactionManagerAutoConfiguration",
+                    "org.springframework.boot.autoconfigure.r2dbc.R2dbcTransactionManagerAutoConfiguration",
+            "org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration",
+                    "org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration"
         })
 @ConditionalOnClass({R2dbcFencingGuard.class, DatabaseClient.class, ReactiveTransactionManager.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)

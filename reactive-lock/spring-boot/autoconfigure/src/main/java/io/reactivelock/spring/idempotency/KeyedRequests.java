@@ -1,6 +1,5 @@
 package io.reactivelock.spring.idempotency;
 
-import io.reactivelock.spring.internal.Headers;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
 import io.r2dbc.spi.Connection;
@@ -18,6 +17,7 @@ import io.reactivelock.idempotency.internal.Keys;
 import io.reactivelock.idempotency.internal.Problem;
 import io.reactivelock.idempotency.internal.Response;
 import io.reactivelock.idempotency.internal.Storage;
+import io.reactivelock.spring.internal.Headers;
 import java.net.URI;
 import java.util.Objects;
 import java.util.Optional;

@@ -12,26 +12,30 @@ import io.reactivelock.spring.locked.LockScope.GuardedScope;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import reactor.core.publisher.Mono;
-import javax.sql.DataSource;
 
 /**
  * Strategy for running blocking work under one lock. Loaded only if {@code reactive-lock-blocking} is present.
  *
  * @param guard the name of the guard, empty for all, or null for work that is not fenced
  */
-record BlockingScope(Supplier<BlockingLockClient> client, Locked.OnBusy onBusy, @Nullable String guard) {
+record BlockingScope(
+        Supplier<BlockingLockClient> client,
+        Locked.OnBusy onBusy,
+        @Nullable String guard) {
     /** Name of the client that prepares the thread's transaction and entities for each lock. */
     static final String CLIENT = "reactiveLockBlockingClient";
 
     /** The locks of the thread's annotations. Other leases of the same name may be permits, or serve several threads. */
     private static final ThreadLocal<@Nullable Held> INNERMOST = new ThreadLocal<>();
 
-    private record Held(Lease lease, @Nullable String guard, @Nullable Held outer) {}
+    private record Held(
+            Lease lease, @Nullable String guard, @Nullable Held outer) {}
 
     /**
      * @throws IllegalArgumentException if the annotation needs a guard that is missing or ambiguous

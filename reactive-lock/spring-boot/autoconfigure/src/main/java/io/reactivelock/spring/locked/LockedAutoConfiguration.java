@@ -1,10 +1,7 @@
 package io.reactivelock.spring.locked;
 
-import org.springframework.util.ClassUtils;
-import org.springframework.context.annotation.Fallback;
-import org.springframework.context.annotation.Lazy;
-import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.LockClient;
+import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.ProxyChecker.EarlyBeanChecker;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -21,13 +18,16 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Fallback;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
  * Auto-configuration of {@link Locked}. It is not conditional on a {@link LockClient} bean, so that a missing client

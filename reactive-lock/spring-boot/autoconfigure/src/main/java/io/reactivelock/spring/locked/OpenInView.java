@@ -20,7 +20,8 @@ final class OpenInView {
      * @throws IllegalStateException if an entity has changes that are not stored
      */
     static void forgetEarlierReads(String lock) {
-        for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+        for (Object resource :
+                TransactionSynchronizationManager.getResourceMap().values()) {
             if (resource instanceof EntityManagerHolder holder) {
                 EntityManager entities = holder.getEntityManager();
                 if (HAS_HIBERNATE) {

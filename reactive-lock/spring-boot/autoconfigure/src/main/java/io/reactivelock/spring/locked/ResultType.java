@@ -1,7 +1,7 @@
 package io.reactivelock.spring.locked;
 
-import java.util.Objects;
 import java.lang.reflect.Method;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.springframework.core.KotlinDetector;
@@ -37,7 +37,8 @@ final class ResultType {
             return suspending(method);
         }
         Class<?> type = method.getReturnType();
-        ReactiveAdapter adapter = Objects.requireNonNull(ReactiveAdapterRegistry.getSharedInstance().getAdapter(type));
+        ReactiveAdapter adapter = Objects.requireNonNull(
+                ReactiveAdapterRegistry.getSharedInstance().getAdapter(type));
         if (!adapter.getDescriptor().isDeferred()
                 || DEFERRED.equals(adapter.getReactiveType().getName())) {
             throw new IllegalArgumentException("it returns " + type.getName()

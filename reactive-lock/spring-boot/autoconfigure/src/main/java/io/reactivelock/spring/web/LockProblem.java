@@ -1,10 +1,5 @@
 package io.reactivelock.spring.web;
 
-import reactor.util.Logger;
-import java.util.stream.Stream;
-import java.util.Objects;
-import java.util.List;
-import java.sql.SQLException;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClientDisposedException;
@@ -13,9 +8,14 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.spring.UnfencedWriteException;
 import java.net.URI;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
+import reactor.util.Logger;
 
 /**
  * HTTP response for a failure. It never names the lock, because a lock name may contain personal data. It describes

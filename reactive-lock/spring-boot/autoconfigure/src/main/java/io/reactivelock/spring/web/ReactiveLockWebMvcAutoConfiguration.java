@@ -32,9 +32,12 @@ final class ReactiveLockWebMvcAutoConfiguration {
             ObjectProvider<LockProblem.Family> problems,
             LockWebProperties properties,
             ObjectProvider<RequestMappingHandlerAdapter> controllers) {
-        return new ProblemResolver(problems.orderedStream().toList(), properties, () -> controllers
-                .orderedStream()
-                .flatMap(adapter -> adapter.getMessageConverters().stream())
-                .toList());
+        return new ProblemResolver(
+                problems.orderedStream().toList(),
+                properties,
+                () -> controllers
+                        .orderedStream()
+                        .flatMap(adapter -> adapter.getMessageConverters().stream())
+                        .toList());
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.client;
 
-import io.reactivelock.jdbc.JdbcLockBackend;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +7,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.LockClient;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -102,8 +102,8 @@ class StartFailureTest {
     @Test
     @DisplayName("locks in PostgreSQL without R2DBC")
     void noConnectionFactory(CapturedOutput output) {
-        ClassLoader before =
-                ClassUtils.overrideThreadContextClassLoader(new FilteredClassLoader(RedisLockBackend.class, JdbcLockBackend.class));
+        ClassLoader before = ClassUtils.overrideThreadContextClassLoader(
+                new FilteredClassLoader(RedisLockBackend.class, JdbcLockBackend.class));
         try {
             assertFails(new Class<?>[] {WantsLocks.class});
         } finally {

@@ -2,11 +2,12 @@ package io.reactivelock.spring.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.zaxxer.hikari.HikariDataSource;
-import io.reactivelock.blocking.BlockingLockClient;
-import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.jdbc.JdbcLockBackend;

@@ -2,6 +2,7 @@ package io.reactivelock.spring.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
@@ -41,7 +42,9 @@ class JpaOnPostgresTest extends JpaContract {
     @Test
     void enforcesATableThatJpaHasCreated() {
         try (ConfigurableApplicationContext context = application(newDatabase())
-                .run("--reactive-lock.initialize-schema=always", "--reactive-lock.fencing.enforce.stock='item:' || sku")) {
+                .run(
+                        "--reactive-lock.initialize-schema=always",
+                        "--reactive-lock.fencing.enforce.stock='item:' || sku")) {
             JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
             String insert = "INSERT INTO stock (sku, sold) VALUES ('a', 0)";
 
@@ -49,7 +52,8 @@ class JpaOnPostgresTest extends JpaContract {
             context.getBean(JpaShop.Sales.class).insert("a", () -> sql.update(insert));
             context.getBean(JpaShop.Sales.class).sell("a", () -> {});
 
-            assertThat(sql.queryForObject("SELECT sold FROM stock", Integer.class)).isOne();
+            assertThat(sql.queryForObject("SELECT sold FROM stock", Integer.class))
+                    .isOne();
         }
     }
 
@@ -72,7 +76,8 @@ class JpaOnPostgresTest extends JpaContract {
             context.getBean(JpaShop.Sales.class)
                     .insert("a", () -> sql.update("INSERT INTO stock (sku, sold) VALUES ('a', 0)"));
 
-            assertThat(sql.queryForObject("SELECT count(*) FROM stock", Integer.class)).isOne();
+            assertThat(sql.queryForObject("SELECT count(*) FROM stock", Integer.class))
+                    .isOne();
             assertThat(output).contains("Writes to H2 are not fenced");
         }
     }

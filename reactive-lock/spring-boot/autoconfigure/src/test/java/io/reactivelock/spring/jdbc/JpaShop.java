@@ -1,10 +1,10 @@
 package io.reactivelock.spring.jdbc;
 
-import io.reactivelock.spring.LeaderOnly;
-import io.reactivelock.spring.Locked;
+import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockClient;
 import io.reactivelock.shedlock.ReactiveLockProvider;
-import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.spring.LeaderOnly;
+import io.reactivelock.spring.Locked;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;

@@ -1,8 +1,9 @@
 package io.reactivelock.spring.locked;
 
+import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;

@@ -1,17 +1,16 @@
 package io.reactivelock.spring.locked;
 
-import static org.assertj.core.api.Assertions.fail;
-import io.reactivelock.blocking.HeldLock;
-import java.util.Optional;
 import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.recipes.Leader;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
@@ -23,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -122,7 +122,9 @@ class LeaderOnlyTest {
         Billing leader = billing(start(Billing.class));
         Billing follower = billing(start(Billing.class));
 
-        assertThat(leader.blockingToken(() -> {})).isEqualTo(leader.token().blockOptional(PATIENCE)).isPresent();
+        assertThat(leader.blockingToken(() -> {}))
+                .isEqualTo(leader.token().blockOptional(PATIENCE))
+                .isPresent();
         assertThat(follower.blockingToken(() -> fail("the follower ran"))).isEmpty();
         assertThatThrownBy(() -> leader.blockingToken(() -> {
                     server.endLease("billing");

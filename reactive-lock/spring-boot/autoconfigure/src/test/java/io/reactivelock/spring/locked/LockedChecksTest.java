@@ -1,6 +1,5 @@
 package io.reactivelock.spring.locked;
 
-import java.util.concurrent.Future;
 import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
 import static io.reactivelock.spring.locked.LockedContexts.leaseName;
 import static io.reactivelock.spring.locked.LockedContexts.withLocks;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;

@@ -2,6 +2,7 @@ package io.reactivelock.spring.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
+
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.FencingGuardException;
 import java.sql.SQLException;

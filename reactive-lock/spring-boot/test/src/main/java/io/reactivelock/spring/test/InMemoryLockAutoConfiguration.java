@@ -1,8 +1,8 @@
 package io.reactivelock.spring.test;
 
-import io.reactivelock.spring.client.JdbcLockAutoConfiguration;
 import io.reactivelock.LockClient;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.client.JdbcLockAutoConfiguration;
 import io.reactivelock.spring.client.MySqlLockAutoConfiguration;
 import io.reactivelock.spring.client.PostgresLockAutoConfiguration;
 import io.reactivelock.spring.client.RedisLockAutoConfiguration;
