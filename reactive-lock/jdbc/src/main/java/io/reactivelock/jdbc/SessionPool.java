@@ -22,6 +22,9 @@ final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory>
     /** Well below the time after which firewalls drop an idle connection. */
     private static final Duration IDLE = Duration.ofMinutes(1);
 
+    /** A login can take longer than a short reply timeout, and then serves a later call. */
+    private static final Duration LOGIN = Duration.ofSeconds(10);
+
     private final Direct direct;
     private final Pool<JdbcSession> pool;
 
@@ -41,7 +44,7 @@ final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory>
     private static Mono<JdbcSession> limited(Mono<JdbcSession> open, Duration replyTimeout) {
         return Mono.defer(() -> {
             Mono<JdbcSession> attempt = open.cache();
-            return attempt.timeout(replyTimeout.multipliedBy(2))
+            return attempt.timeout(replyTimeout.plus(LOGIN))
                     .doOnError(e -> attempt.flatMap(JdbcSession::close)
                             .onErrorComplete()
                             .subscribe());

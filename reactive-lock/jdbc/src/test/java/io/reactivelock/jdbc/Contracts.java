@@ -11,12 +11,8 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.LockBackendContract;
-import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
-import io.reactivelock.testkit.LockQueueContract;
-import io.reactivelock.testkit.PermitHandOffContract;
-import io.reactivelock.testkit.PermitLocks;
 import io.reactivelock.testkit.WaitQueueContract;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -29,7 +25,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Execution;
@@ -39,9 +34,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class Contracts {
     /** Longer than two calls may take on a busy machine. */
-    private static final Duration LEASE_TIME = Duration.ofSeconds(2);
+    static final Duration LEASE_TIME = Duration.ofSeconds(2);
 
-    private static final int ROWS_PER_STEP = 1_000;
+    static final int ROWS_PER_STEP = 1_000;
 
     Store store;
     private JdbcLockBackend backend;
@@ -147,46 +142,6 @@ abstract class Contracts {
         @Override
         public Duration leaseTime() {
             return LEASE_TIME;
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    @Execution(ExecutionMode.CONCURRENT)
-    class Permits extends Alone implements PermitHandOffContract, LockListingContract, DirectoryQueueContract {
-        @Override
-        public LockBackend backend() {
-            return PermitLocks.of(own);
-        }
-
-        @Override
-        public LockBackend another() {
-            return PermitLocks.of(store.backend());
-        }
-
-        @Override
-        public int locksForSeveralSteps() {
-            return ROWS_PER_STEP + 1;
-        }
-
-        @Override
-        public Duration leaseTime() {
-            return LEASE_TIME;
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    @Execution(ExecutionMode.CONCURRENT)
-    class Client implements LockCancellationContract, LockQueueContract {
-        @Override
-        public LockBackend backend() {
-            return store.backend();
-        }
-
-        @Override
-        public Duration leaseTime() {
-            return LEASE_TIME.multipliedBy(2);
         }
     }
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** MariaDB's driver on the default server. */
-class JdbcMariaDbTest extends Contracts {
+class JdbcMariaDbTest extends AllContracts {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 

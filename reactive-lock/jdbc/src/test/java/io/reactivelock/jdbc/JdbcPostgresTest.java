@@ -11,7 +11,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.testservers.PostgresServer;
 import org.junit.jupiter.api.Test;
 
-class JdbcPostgresTest extends Contracts {
+class JdbcPostgresTest extends AllContracts {
     @Override
     Store newStore() {
         return Store.of(PostgresServer.shared());
