@@ -40,9 +40,16 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-operate</artifactId>
     </dependency>
+    <!-- Actuator brings Micrometer, and turns the meters on. -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-micrometer</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>io.micrometer</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- An application with ShedLock brings its own version. -->
     <dependency>

@@ -49,6 +49,8 @@ import reactor.core.publisher.Mono;
  * <p>See {@code docs/stores/jdbc.md}.
  */
 public final class JdbcLockBackend implements LockBackend {
+    private static final Duration LONGEST_START = Duration.ofSeconds(30);
+
     private final Source source;
     private final Database database;
     private final BackendTimes times;
@@ -143,7 +145,12 @@ public final class JdbcLockBackend implements LockBackend {
      * @return a Mono that completes when the schema is ready, or fails with a {@link LockBackendException}
      */
     public Mono<Void> createSchema() {
-        return createSchema;
+        // The first login also starts the pool and loads the driver, which can outlast the reply timeout.
+        Mono<Void> firstLogin = Threads.run(Threads.serial(), () -> {
+            source.open().close();
+            return null;
+        });
+        return firstLogin.timeout(LONGEST_START).onErrorComplete().then(createSchema);
     }
 
     @Override

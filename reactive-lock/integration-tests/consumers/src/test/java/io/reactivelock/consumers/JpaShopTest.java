@@ -108,6 +108,7 @@ class JpaShopTest {
                         server.port=0
                         management.endpoint.health.show-details=always
                         reactive-lock.defaults.lease-time=2s
+                        reactive-lock.jdbc.reply-timeout=1m
                         spring.jpa.properties.hibernate.session_factory.statement_inspector=shop.Trial$Stop
                         """)
                 .source("Shop.java", "package shop;\n" + page.block("java", "SpringApplication.run("))

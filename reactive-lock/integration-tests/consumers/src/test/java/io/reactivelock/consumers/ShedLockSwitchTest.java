@@ -88,6 +88,7 @@ class ShedLockSwitchTest {
                         Page.replace(application, "// the bean of the page", page.block("java", partOfTheBean)))
                 .run(
                         "shop.Shop",
+                        "--reactive-lock.jdbc.reply-timeout=1m",
                         "--spring.datasource.url=" + database.url(),
                         "--spring.datasource.username=" + database.username(),
                         "--spring.datasource.password=" + database.password());

@@ -26,7 +26,7 @@ import org.springframework.context.annotation.Bean;
             "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration",
             "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration"
         })
-@ConditionalOnClass({LockObservations.class, ObservationRegistry.class})
+@ConditionalOnClass({LockObservations.class, ObservationRegistry.class, MeterFilter.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnBean(ObservationRegistry.class)
 final class LockObservationAutoConfiguration {

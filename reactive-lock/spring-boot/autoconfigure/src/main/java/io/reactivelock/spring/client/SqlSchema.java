@@ -153,7 +153,7 @@ enum SqlSchema {
                 ? new FailureAnalysis(
                         "The schema of " + owner + " could not be created: " + failure.getMessage() + ".",
                         "Check that the server is running, and check the address, database, user and password in"
-                                + (isOfJdbc ? " spring.datasource.*." : " spring.r2dbc.*."),
+                                + " spring.r2dbc.* or spring.datasource.*.",
                         failure)
                 : null;
     }
