@@ -2,6 +2,7 @@ package io.reactivelock.spring.locked;
 
 import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.expression.BeanResolver;
@@ -11,11 +12,10 @@ record BlockingMethod(BlockingResult result, List<MethodLock<BlockingScope>> loc
         implements LockedMethod {
     @Override
     public @Nullable Object invoke(ProxyMethodInvocation call) throws Throwable {
-        Object value = run(call, new CallLocks<>(locks, call, beans), 0);
-        return value == null ? result.empty() : value;
+        return result.orEmpty(run(call, new CallLocks<>(locks, call, beans), 0));
     }
 
-    private @Nullable Object run(ProxyMethodInvocation call, CallLocks<BlockingScope> wanted, int held)
+    private Optional<Object> run(ProxyMethodInvocation call, CallLocks<BlockingScope> wanted, int held)
             throws Throwable {
         return held < wanted.size()
                 ? wanted.scope(held).run(wanted.request(held), lease -> run(call, wanted, held + 1))

@@ -46,20 +46,19 @@ record BlockingResult(Class<?> type) {
         return type == void.class || !type.isPrimitive();
     }
 
-    /** Returns the result of a skipped call. */
+    /** Returns the method's value, or the result of a skipped call. */
     @Nullable
-    Object empty() {
-        return type == Optional.class ? Optional.empty() : null;
+    Object orEmpty(Optional<Object> value) {
+        return value.orElse(type == Optional.class ? Optional.empty() : null);
     }
 
     /** Calls the method. A general return type can hide a result whose work has not run yet. */
-    @Nullable
-    Object proceed(ProxyMethodInvocation call) throws Throwable {
+    Optional<Object> proceed(ProxyMethodInvocation call) throws Throwable {
         Object result = LockedMethod.proceed(call);
         if (result != null && result.getClass() != type && outlastsTheCall(result.getClass())) {
             throw new IllegalStateException(ClassUtils.getQualifiedMethodName(call.getMethod()) + " returned a "
                     + result.getClass().getName() + ", whose work would go on after the release of the lock");
         }
-        return result;
+        return Optional.ofNullable(result);
     }
 }

@@ -61,9 +61,8 @@ record BlockingScope(
         return guard.fence() instanceof DataSource ? locks : locks.guard(guard);
     }
 
-    /** Returns null for skipped work. */
-    @Nullable
-    Object run(LockRequest request, Work<@Nullable Object, Throwable> work) throws Throwable {
+    /** Returns empty for skipped work. */
+    Optional<Object> run(LockRequest request, Work<Optional<Object>, Throwable> work) throws Throwable {
         BlockingCalls.requireBlockingThread("A blocking @Locked method");
         Held outer = INNERMOST.get();
         Held same = outer;
@@ -73,7 +72,7 @@ record BlockingScope(
         if (same != null && (guard == null || guard.equals(same.guard()))) {
             return work.run(same.lease());
         }
-        Work<@Nullable Object, Throwable> noted = lease -> {
+        Work<Optional<Object>, Throwable> noted = lease -> {
             INNERMOST.set(new Held(lease, guard, outer));
             try {
                 return work.run(lease);
@@ -84,26 +83,26 @@ record BlockingScope(
         return same == null ? acquired(request, noted) : client.get().withLease(same.lease(), noted);
     }
 
-    private @Nullable Object acquired(LockRequest request, Work<@Nullable Object, Throwable> work) throws Throwable {
+    private Optional<Object> acquired(LockRequest request, Work<Optional<Object>, Throwable> work) throws Throwable {
         BlockingLockClient locks = client.get();
         if (onBusy == Locked.OnBusy.WAIT) {
             return locks.withLock(request, work);
         }
-        Optional<Optional<Object>> result = locks.tryWithLock(request, lease -> Optional.ofNullable(work.run(lease)));
+        Optional<Optional<Object>> result = locks.tryWithLock(request, work::run);
         if (result.isEmpty() && onBusy == Locked.OnBusy.FAIL) {
             throw new LockTimeoutException(request.name(), Duration.ZERO, null);
         }
-        return result.flatMap(value -> value).orElse(null);
+        return result.flatMap(value -> value);
     }
 
-    /** Runs a call within a leader's term, or returns null if the term ends before its fences have advanced. */
-    static @Nullable Object during(
+    /** Runs a call within a leader's term, or returns empty if the term ends before its fences have advanced. */
+    static Optional<Object> during(
             LeaderTerm term, BeanFactory beans, BlockingResult result, ProxyMethodInvocation call) throws Throwable {
         BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
         BlockingCalls.awaitUninterruptibly(term.fenced());
-        Work<@Nullable Object, Throwable> work = lease -> result.proceed(call);
+        Work<Optional<Object>, Throwable> work = lease -> result.proceed(call);
         return term.lease().isValid()
                 ? beans.getBean(CLIENT, BlockingLockClient.class).withLease(term.lease(), work)
-                : null;
+                : Optional.empty();
     }
 }

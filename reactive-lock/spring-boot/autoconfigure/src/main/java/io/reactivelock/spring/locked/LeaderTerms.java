@@ -11,6 +11,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
@@ -111,8 +112,8 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
         if (BlockingResult.isBlocking(method)) {
             BlockingResult blocking = new BlockingResult(method.getReturnType());
             LeaderTerm term = term(method);
-            Object value = term == null ? null : BlockingScope.during(term, beans, blocking, call);
-            return value == null ? blocking.empty() : value;
+            return blocking.orEmpty(
+                    term == null ? Optional.empty() : BlockingScope.during(term, beans, blocking, call));
         }
         ResultType result = ResultType.of(method);
         Flux<Object> values = ifLeading(method, () -> work(call, result));
