@@ -88,7 +88,7 @@ record BlockingScope(
         if (onBusy == Locked.OnBusy.WAIT) {
             return locks.withLock(request, work);
         }
-        Optional<Optional<Object>> result = locks.tryWithLock(request, work::run);
+        Optional<Optional<Object>> result = locks.tryWithLock(request, work);
         if (result.isEmpty() && onBusy == Locked.OnBusy.FAIL) {
             throw new LockTimeoutException(request.name(), Duration.ZERO, null);
         }
