@@ -30,6 +30,12 @@
       <artifactId>postgresql</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- The classes of pgjdbc have these annotations, and javac warns if it cannot read them. -->
+    <dependency>
+      <groupId>org.checkerframework</groupId>
+      <artifactId>checker-qual</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <!-- the guard's contracts, which inspect the database over R2DBC -->
     <dependency>
       <groupId>io.reactivelock</groupId>
