@@ -25,8 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 
 /**
  * A fencing guard on the Vert.x PostgreSQL or MySQL client, which rejects writes with stale tokens. It shares tables,
@@ -379,7 +381,42 @@ public final class VertxFencingGuard {
             VertxLockClient locks, LockRequest request, Function<? super VertxLease, ? extends Future<T>> work) {
         Objects.requireNonNull(locks, "locks");
         Objects.requireNonNull(work, "work");
-        return grant(locks, GrantRetry.first(request, options), work);
+        return grant(
+                locks,
+                GrantRetry.first(request, options),
+                (retry, lease) -> advance(lease.name(), lease.token())
+                        .recover(error -> Future.failedFuture(retry.advanceFailed(error)))
+                        // if the lease has ended, withLock reports the loss
+                        .compose(done -> lease.isValid() ? leases.during(lease, work) : Future.succeededFuture()));
+    }
+
+    /**
+     * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
+     * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
+     *
+     * <p>Read inside the work, through its connection. On PostgreSQL, the transaction then advances the fence itself,
+     * which saves a round trip and a commit. After a rollback, the fence may therefore be unchanged. The work runs at
+     * most once.
+     *
+     * @param locks the client that acquires the lock
+     * @param request the lock request
+     * @param work runs statements on the connection, as for {@code write}
+     * @param <T> type of the value
+     * @return the work's value, after the commit
+     */
+    public <T> Future<T> lockAndWrite(
+            VertxLockClient locks, LockRequest request, Function<? super SqlConnection, ? extends Future<T>> work) {
+        Objects.requireNonNull(locks, "locks");
+        Function<SqlConnection, Mono<T>> statements = Futures.work(work);
+        return grant(
+                locks,
+                GrantRetry.first(request, options),
+                (retry, lease) -> leases.during(
+                        lease,
+                        held -> Futures.start(guard.<T>advanceAndWrite(
+                                retry,
+                                held.token(),
+                                handle -> held.isValid() ? statements.apply(handle) : Mono.empty()))));
     }
 
     private static Future<Long> update(Update update, String sql, Tuple parameters) {
@@ -395,15 +432,9 @@ public final class VertxFencingGuard {
         return Futures.start(update.run().apply(new Update.Values(values, true)));
     }
 
-    private <T> Future<T> grant(
-            VertxLockClient locks, GrantRetry retry, Function<? super VertxLease, ? extends Future<T>> work) {
-        return locks.<T>withLock(
-                        retry.request(),
-                        lease -> advance(lease.name(), lease.token())
-                                .recover(error -> Future.failedFuture(retry.advanceFailed(error)))
-                                // if the lease has ended, withLock reports the loss
-                                .compose(done ->
-                                        lease.isValid() ? leases.during(lease, work) : Future.succeededFuture()))
+    private static <T> Future<T> grant(
+            VertxLockClient locks, GrantRetry retry, BiFunction<GrantRetry, VertxLease, Future<T>> work) {
+        return locks.<T>withLock(retry.request(), lease -> work.apply(retry, lease))
                 .recover(error -> retry.failed(error, next -> grant(locks, next, work), Future::failedFuture));
     }
 }

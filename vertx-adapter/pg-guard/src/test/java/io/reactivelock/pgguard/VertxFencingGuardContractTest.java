@@ -17,6 +17,7 @@ import io.reactivelock.fencing.r2dbc.GuardPair;
 import io.reactivelock.fencing.r2dbc.GuardUpgradeContract;
 import io.reactivelock.fencing.r2dbc.HostileSchema;
 import io.reactivelock.fencing.r2dbc.LateWorkContract;
+import io.reactivelock.fencing.r2dbc.LockAndWriteContract;
 import io.reactivelock.fencing.r2dbc.OutcomesContract;
 import io.reactivelock.fencing.r2dbc.RaceContract;
 import io.reactivelock.fencing.r2dbc.RoundTripContract;
@@ -98,6 +99,13 @@ class VertxFencingGuardContractTest {
     @Nested
     class Locks extends WithLockContract.OnPostgres {
         Locks() {
+            super(plain);
+        }
+    }
+
+    @Nested
+    class LocksAndWrites extends LockAndWriteContract.OnPostgres {
+        LocksAndWrites() {
             super(plain);
         }
     }

@@ -238,6 +238,13 @@ record VertxFencingSubject(
     }
 
     @Override
+    public <T> Mono<T> lockAndWrite(LockClient locks, LockRequest request, Function<GuardSession, Mono<T>> work) {
+        VertxLockClient client = VertxLockClient.create(metrics.vertx(), locks);
+        return mono(() ->
+                guard.lockAndWrite(client, request, connection -> future(work.apply(new VertxSession(connection)))));
+    }
+
+    @Override
     public OnceSubject once(String consumer) {
         return new VertxOnceSubject(VertxOnce.create(pool, consumer, options));
     }

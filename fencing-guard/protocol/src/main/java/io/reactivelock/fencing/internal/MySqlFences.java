@@ -175,6 +175,12 @@ final class MySqlFences implements Fences {
                 transaction -> dialect.commit(transaction.link(), what));
     }
 
+    /** Only a separate advance ends the session of a paused holder. (E13) */
+    @Override
+    public Transaction.@Nullable Form advancingWrite(String resource, FencingToken token) {
+        return null;
+    }
+
     @Override
     public CommitCheck commitCheck(Link<?> callers, String what) {
         return new MySqlCommitCheck(callers, this, errors, what);

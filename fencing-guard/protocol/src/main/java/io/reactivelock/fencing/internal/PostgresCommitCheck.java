@@ -67,10 +67,7 @@ record PostgresCommitCheck(
 
     /** A lost reply is transient, because the application has written nothing. */
     private Mono<Void> advance(SortedMap<String, FencingToken> tokens, String rest) {
-        StringBuilder text = new StringBuilder("BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; ");
-        tokens.forEach((resource, token) ->
-                text.append(asText(fences.advanceCall(resource, token)).text()).append("; "));
-        return PostgresDialect.confirmed(what, link.send(text + "COMMIT" + rest))
+        return PostgresDialect.confirmed(what, link.send(fences.advanceAsText(tokens) + rest))
                 .onErrorMap(e -> dialect.own(what, Stage.OPEN, dialect.errors().ofFence(what, e)))
                 .then();
     }

@@ -152,15 +152,34 @@ final class PostgresFences implements Fences {
     @Override
     public Transaction.Form write(String resource, FencingToken token, @Nullable String operation) {
         FenceCall call = operation == null ? fence.check(resource, token) : fence.checkOnce(resource, token, operation);
-        Function<Transaction<?>, Mono<Boolean>> open = transaction -> {
-            KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), transactions.options());
-            transaction.keepAliveDuringWork(holder);
-            Mono<Reply> check = ofFence(call, transaction.link().row(holder.limited(call)));
-            return Link.pipeline(PostgresDialect.begin(transaction, "BEGIN"), check)
-                    .map(reply -> operation == null || reply.isTrue());
+        return dialect.form(
+                operation == null ? fence.write(resource, token) : call.what(),
+                transaction -> begin(transaction, call, token).map(reply -> operation == null || reply.isTrue()),
+                PostgresFence.commit());
+    }
+
+    /** A new fence and a snapshot above READ COMMITTED need a committed advance, and one more round trip. (E2) */
+    @Override
+    public Transaction.Form advancingWrite(String resource, FencingToken token) {
+        FenceCall enter = fence.tryEnter(resource, token);
+        Function<Transaction<?>, Mono<Reply>> apart = transaction -> {
+            Mono<Reply> advance = transaction.link().send("ROLLBACK; " + advanceAsText(Map.of(resource, token)));
+            return Link.pipeline(ofFence(enter, advance), begin(transaction, fence.check(resource, token), token));
         };
         return dialect.form(
-                operation == null ? fence.write(resource, token) : call.what(), open, PostgresFence.commit());
+                fence.write(resource, token),
+                transaction -> begin(transaction, enter, token)
+                        .flatMap(reply -> reply.isTrue()
+                                ? Mono.just(true)
+                                : apart.apply(transaction).thenReturn(true)),
+                PostgresFence.commit());
+    }
+
+    private Mono<Reply> begin(Transaction<?> transaction, FenceCall check, FencingToken token) {
+        KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), transactions.options());
+        transaction.keepAliveDuringWork(holder);
+        Mono<Reply> checked = ofFence(check, transaction.link().row(holder.limited(check)));
+        return Link.pipeline(PostgresDialect.begin(transaction, "BEGIN"), checked);
     }
 
     @Override
@@ -206,8 +225,13 @@ final class PostgresFences implements Fences {
         return transactions.ask(call.what(), link -> link.row(call).map(Reply::text));
     }
 
-    FenceCall advanceCall(String resource, FencingToken token) {
-        return fence.advance(resource, token);
+    /** Returns a whole transaction that advances the fences, as a text that other statements can follow at once. */
+    String advanceAsText(Map<String, FencingToken> tokens) {
+        StringBuilder text = new StringBuilder("BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; ");
+        tokens.forEach((resource, token) -> text.append(PostgresCommitCheck.asText(fence.advance(resource, token))
+                        .text())
+                .append("; "));
+        return text + "COMMIT";
     }
 
     private Mono<Reply> committed(FenceCall call) {

@@ -1,12 +1,15 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.GuardObservation;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +102,34 @@ public final class SqlGuard<C> {
             @Nullable String operation,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        Transaction.Form form = fences.write(resource, token, operation);
+        return write(fences.write(resource, token, operation), resource, token, work);
+    }
+
+    /** Advances the fence and runs the work in a guarded transaction, with one commit where that is safe. (E2) */
+    public <T> Mono<T> advanceAndWrite(
+            GrantRetry grant, FencingToken token, Function<? super C, ? extends Publisher<? extends T>> work) {
+        String resource = grant.request().name();
+        // the application's own writes under this lease commit by themselves, so they need a committed advance
+        Transaction.Form form = transactions.fenced().isUsed() ? null : fences.advancingWrite(resource, token);
+        if (form == null) {
+            return advance(resource, token).onErrorMap(grant::advanceFailed).then(write(resource, token, null, work));
+        }
+        return Mono.defer(() -> {
+            AtomicBoolean hasBegun = new AtomicBoolean();
+            return this.<T>write(form, resource, token, connection -> {
+                        hasBegun.set(true);
+                        return work.apply(connection);
+                    })
+                    .onErrorMap(
+                            StaleTokenException.class, stale -> hasBegun.get() ? stale : grant.advanceFailed(stale));
+        });
+    }
+
+    private <T> Mono<T> write(
+            Transaction.Form form,
+            String resource,
+            FencingToken token,
+            Function<? super C, ? extends Publisher<? extends T>> work) {
         Function<C, Publisher<T>> marked = new NestedWriteCheck(database, resource).mark(work);
         return outside(resource, form.what(), transactions.run(form, transaction -> {
             transaction.holds(token);

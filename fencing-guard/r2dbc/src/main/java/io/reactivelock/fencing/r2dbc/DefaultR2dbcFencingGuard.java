@@ -9,6 +9,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.postgresql.RowFence;
@@ -58,6 +59,30 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     public <T> Flux<T> withLockMany(
             LockClient locks, LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         return R2dbcFencingGuard.super.withLockMany(locks, request, fenced(work));
+    }
+
+    @Override
+    public <T> Mono<T> lockAndWrite(
+            LockClient locks,
+            LockRequest request,
+            Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        Objects.requireNonNull(locks, "locks");
+        Objects.requireNonNull(work, "work");
+        return grant(locks, GrantRetry.first(request, options), work);
+    }
+
+    private <T> Mono<T> grant(
+            LockClient locks, GrantRetry grant, Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        return locks.<T>withLock(
+                        grant.request(),
+                        lease -> guard.<T>advanceAndWrite(
+                                grant,
+                                lease.token(),
+                                // the lease can end during the wait for the fence
+                                connection -> lease.isValid()
+                                        ? work.apply(connection)
+                                        : lease.failIfLost().then(Mono.empty())))
+                .onErrorResume(error -> grant.failed(error, next -> grant(locks, next, work), Mono::error));
     }
 
     /** Records the lease, because a backend in the same database can have advanced it with the grant. */

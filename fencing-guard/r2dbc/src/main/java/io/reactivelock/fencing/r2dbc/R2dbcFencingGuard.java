@@ -4,12 +4,15 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.FencingToken;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.sql.internal.Lender;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.reactivestreams.Publisher;
@@ -161,6 +164,28 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * @return completion when the lock is held
      */
     Mono<Void> check(Connection connection);
+
+    /**
+     * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
+     * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
+     *
+     * <p>Read inside the work, through its connection. On PostgreSQL, the transaction then advances the fence itself,
+     * which saves a round trip and a commit. After a rollback, the fence may therefore be unchanged. The work runs at
+     * most once.
+     *
+     * @param locks the client that acquires the lock
+     * @param request the lock request
+     * @param work runs statements on the connection, as for {@code write}
+     * @param <T> type of the value
+     * @return the work's value, after the commit
+     */
+    default <T> Mono<T> lockAndWrite(
+            LockClient locks,
+            LockRequest request,
+            Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        Objects.requireNonNull(work, "work");
+        return withLock(locks, request, lease -> write(lease.name(), lease.token(), work));
+    }
 
     /**
      * Begins a transaction, checks the token, runs the work and commits.

@@ -50,6 +50,11 @@ public interface GuardSubject {
     /** The whole way, with what the work gets of its lease. */
     <T> Mono<T> withLock(LockClient locks, LockRequest request, Function<FencingToken, Mono<T>> work);
 
+    /** Falls back to the two calls, for a driver without this one. */
+    default <T> Mono<T> lockAndWrite(LockClient locks, LockRequest request, Function<GuardSession, Mono<T>> work) {
+        return withLock(locks, request, token -> write(request.name(), token, work));
+    }
+
     /** Returns the operation ids of a consumer, with the same connections and options. */
     OnceSubject once(String consumer);
 

@@ -65,6 +65,13 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    class LocksAndWrites extends LockAndWriteContract<MySqlGuardDatabase> {
+        LocksAndWrites() {
+            super(pair());
+        }
+    }
+
+    @Nested
     class Observers extends GuardObserverContract<MySqlGuardDatabase> {
         Observers() {
             super(pair());

@@ -132,6 +132,11 @@ public record R2dbcSubject(
         return guard.withLock(locks, request, lease -> work.apply(lease.token()));
     }
 
+    @Override
+    public <T> Mono<T> lockAndWrite(LockClient locks, LockRequest request, Function<GuardSession, Mono<T>> work) {
+        return guard.lockAndWrite(locks, request, connection -> work.apply(new R2dbcSession(connection)));
+    }
+
     private static Statement bind(Statement statement, Object... parameters) {
         for (int i = 0; i < parameters.length; i++) {
             statement.bind(i, parameters[i]);

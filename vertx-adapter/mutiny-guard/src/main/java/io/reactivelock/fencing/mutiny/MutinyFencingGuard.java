@@ -20,6 +20,7 @@ import io.smallrye.mutiny.infrastructure.Infrastructure;
 import io.vertx.mutiny.sqlclient.Pool;
 import io.vertx.mutiny.sqlclient.SqlConnection;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -157,7 +158,44 @@ public final class MutinyFencingGuard {
     public <T> Uni<T> withLock(
             MutinyLockClient locks, LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
         Objects.requireNonNull(locks, "locks");
-        return grant(locks, GrantRetry.first(request, options), decorated(work));
+        Function<MutinyLease, Uni<? extends T>> decorated = decorated(work);
+        return grant(
+                locks,
+                GrantRetry.first(request, options),
+                (retry, lease) -> advance(lease.name(), lease.token())
+                        .onFailure()
+                        .transform(retry::advanceFailed)
+                        // if the lease has ended, withLock reports the loss
+                        .<T>chain(() -> lease.isValid()
+                                ? decorated.apply(lease)
+                                : Uni.createFrom().<T>nullItem()));
+    }
+
+    /**
+     * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
+     * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
+     *
+     * <p>Read inside the work, through its connection. On PostgreSQL, the transaction then advances the fence itself,
+     * which saves a round trip and a commit. After a rollback, the fence may therefore be unchanged. The work runs at
+     * most once.
+     *
+     * @param locks the client that acquires the lock
+     * @param request the lock request
+     * @param work runs statements on the connection, as for {@code write}
+     * @param <T> type of the item
+     * @return the work's item, after the commit
+     */
+    public <T> Uni<T> lockAndWrite(
+            MutinyLockClient locks, LockRequest request, Function<? super SqlConnection, Uni<? extends T>> work) {
+        Objects.requireNonNull(locks, "locks");
+        Function<io.vertx.sqlclient.SqlConnection, Uni<? extends T>> statements = wrapped(work);
+        return grant(
+                locks,
+                GrantRetry.first(request, options),
+                (retry, lease) -> onCaller(guard.<T>advanceAndWrite(
+                        retry,
+                        lease.token(),
+                        handle -> lease.isValid() ? Caller.<T>ofCall(() -> statements.apply(handle)) : Mono.empty())));
     }
 
     /**
@@ -241,16 +279,9 @@ public final class MutinyFencingGuard {
         return Caller.uni(caller -> call.contextWrite(caller::register));
     }
 
-    private <T> Uni<T> grant(MutinyLockClient locks, GrantRetry retry, Function<MutinyLease, Uni<? extends T>> work) {
-        return locks.<T>withLock(
-                        retry.request(),
-                        lease -> advance(lease.name(), lease.token())
-                                .onFailure()
-                                .transform(retry::advanceFailed)
-                                // if the lease has ended, withLock reports the loss
-                                .<T>chain(() -> lease.isValid()
-                                        ? work.apply(lease)
-                                        : Uni.createFrom().<T>nullItem()))
+    private static <T> Uni<T> grant(
+            MutinyLockClient locks, GrantRetry retry, BiFunction<GrantRetry, MutinyLease, Uni<T>> work) {
+        return locks.<T>withLock(retry.request(), lease -> work.apply(retry, lease))
                 .onFailure()
                 .recoverWithUni(failure -> retry.<Uni<? extends T>>failed(
                         failure, next -> grant(locks, next, work), Uni.createFrom()::failure));

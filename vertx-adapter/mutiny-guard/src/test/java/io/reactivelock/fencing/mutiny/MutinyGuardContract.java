@@ -18,6 +18,7 @@ import io.smallrye.mutiny.helpers.test.UniAssertSubscriber;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.mutiny.sqlclient.SqlConnection;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -68,6 +69,23 @@ abstract class MutinyGuardContract {
                 .toList();
 
         await(Uni.join().all(sales).andFailFast());
+
+        assertThat(sold()).isEqualTo(20);
+    }
+
+    @Test
+    void lockAndWriteLosesNoUpdateAfterALostCounter() { // D4
+        await(locked(lease -> shop.guard.advance(lease.name(), later(lease))));
+        Uni<?> sale = shop.guard.lockAndWrite(
+                locks,
+                request,
+                tx -> tx.query("SELECT sold FROM item WHERE sku = '" + sku + "'")
+                        .execute()
+                        .map(rows -> rows.iterator().next().getInteger(0) + 1)
+                        .chain(sold -> tx.query("UPDATE item SET sold = " + sold + " WHERE sku = '" + sku + "'")
+                                .execute()));
+
+        await(Uni.combine().all().unis(Collections.nCopies(20, sale)).discardItems());
 
         assertThat(sold()).isEqualTo(20);
     }

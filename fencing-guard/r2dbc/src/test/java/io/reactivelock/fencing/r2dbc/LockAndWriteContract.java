@@ -1,0 +1,247 @@
+package io.reactivelock.fencing.r2dbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLoss;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockObserver;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.testservers.TcpProxy;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/** The lock and the guarded transaction in one call. */
+public abstract class LockAndWriteContract<D extends GuardDatabase> extends GuardContract<D> {
+
+    final LockRequest request = LockRequest.of(resource).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
+    final ForgetfulBackend backend = new ForgetfulBackend(true);
+    final LockClient locks = LockClient.create(
+            backend, LockClientOptions.defaults().backOff(Duration.ofMillis(1), Duration.ofMillis(5)));
+
+    protected LockAndWriteContract(GuardPair<D> pair) {
+        super(pair);
+    }
+
+    @BeforeEach
+    void openTheAccount() {
+        database.execute("INSERT INTO balance VALUES ('" + resource + "', 0, 0)");
+    }
+
+    @AfterEach
+    void closeTheClient() {
+        await(locks.close());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"})
+    void createsTheFenceAndRaisesItForEachHolder(String isolation) { // E2
+        GuardSubject subject = at(isolation);
+
+        for (long holder = 1; holder <= 3; holder++) {
+            assertThat(await(subject.lockAndWrite(locks, request, this::addOne)))
+                    .isEqualTo(holder);
+            assertThat(database.highest(resource)).isEqualTo(holder);
+        }
+        assertThat(backend.held).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ"})
+    void readsTheCommitOfAnEarlierHolderThatItWaitedFor(String isolation) { // E7
+        await(guard.advance(resource, first));
+        backend.counter.set(first.value());
+        GuardSession earlier = checked(resource, first);
+        await(addOne(earlier));
+
+        Mono<Long> sale = start(at(isolation).with(PATIENT).lockAndWrite(locks, request, this::addOne));
+        database.awaitBlocked("fencing_guard", 1);
+        await(earlier.commit());
+
+        assertThat(await(sale)).isEqualTo(2);
+    }
+
+    @Test
+    void rejectsAnEarlierHolderThatWritesDuringTheWork() { // E1
+        await(guard.advance(resource, first));
+        backend.counter.set(first.value());
+        Sinks.Empty<Void> end = Sinks.empty();
+        Mono<String> sale = open(work -> guard.lockAndWrite(locks, request, work), end);
+
+        Mono<Long> late = start(guard.with(PATIENT).write(resource, first, this::addOne));
+        database.awaitBlocked("fencing_guard", 1);
+        end.tryEmitEmpty();
+
+        assertThat(await(sale)).isEqualTo("done");
+        assertStale(late, first.value() + 1);
+    }
+
+    @Test
+    void losesNoUpdateWhileTheCounterFallsBack() { // D3, D4
+        AtomicInteger runs = new AtomicInteger();
+
+        await(Flux.range(0, 30)
+                .flatMap(
+                        i -> guard.lockAndWrite(locks, request, connection -> {
+                            if (runs.incrementAndGet() % 7 == 0) {
+                                backend.counter.set(0);
+                            }
+                            return addOne(connection);
+                        }),
+                        4)
+                .then());
+
+        assertThat(runs).hasValue(30);
+        assertThat(backend.grants).hasValueGreaterThan(30);
+        assertThat(database.number(amount())).isEqualTo(30);
+    }
+
+    @Test
+    void givesUpAtTheLimitOfGrants() { // D4
+        await(guard.advance(resource, Database.token(1_000)));
+        ForgetfulBackend stubborn = new ForgetfulBackend(false);
+        LockClient client = LockClient.create(stubborn);
+
+        assertStale(guard.lockAndWrite(client, request, this::addOne), 1_000);
+
+        assertThat(stubborn.grants).hasValue(FencingGuardOptions.defaults().grants());
+        assertThat(database.number(amount())).isZero();
+        await(client.close());
+    }
+
+    @Test
+    void rollsBackAndDoesNotRepeatWorkThatMeetsAnotherFence() {
+        String other = Database.resource();
+        await(guard.advance(other, second).then(guard.lockAndWrite(locks, request, this::addOne)));
+
+        assertStale(
+                guard.lockAndWrite(
+                        locks, request, connection -> addOne(connection).then(guard.advance(other, first))),
+                second.value());
+
+        assertThat(backend.grants).hasValue(2);
+        assertThat(database.number(amount())).isOne();
+    }
+
+    Mono<Long> addOne(GuardSession connection) {
+        return connection
+                .number(amount())
+                .map(amount -> amount + 1)
+                .delayUntil(amount -> connection.run(
+                        "UPDATE balance SET amount = " + amount + " WHERE resource = '" + resource + "'"));
+    }
+
+    String amount() {
+        return "SELECT amount FROM balance WHERE resource = '" + resource + "'";
+    }
+
+    /** Adds the tests of PostgreSQL, where the transaction advances the fence. */
+    public abstract static class OnPostgres extends LockAndWriteContract<Database> {
+
+        protected OnPostgres(GuardPair<Database> pair) {
+            super(pair);
+        }
+
+        @Test
+        void advancesInTheTransactionOfTheWork() { // E2
+            await(guard.lockAndWrite(locks, request, this::addOne));
+            await(guard.lockAndWrite(locks, request, this::addOne));
+
+            assertThat(database.number("SELECT count(DISTINCT xmin::text) FROM (SELECT xmin, resource FROM balance"
+                            + " UNION ALL SELECT xmin, resource FROM fencing_guard) AS both_rows WHERE resource = '"
+                            + resource + "'"))
+                    .isOne();
+        }
+
+        @Test
+        void needsTheRoundTripsOfAPlainTransactionAndOneMoreForANewFence() {
+            TcpProxy proxy = proxy();
+            GuardSubject distant = behind(proxy, 1);
+            RoundTrips trips = new RoundTrips(proxy);
+            await(distant.lockAndWrite(locks, request, this::insert));
+
+            assertThat(trips.fewest(3, () -> distant.lockAndWrite(locks, request, this::insert)))
+                    .isBetween(1, 3);
+            assertThat(trips.fewest(
+                            4, () -> distant.lockAndWrite(locks, LockRequest.of(Database.resource()), this::insert)))
+                    .isBetween(1, 4);
+        }
+
+        @Test
+        void writesAnEnforcedTable() { // E17
+            String table = "enforced_" + UUID.randomUUID().toString().replace("-", "");
+            database.execute("CREATE TABLE " + table + " (resource text)");
+            await(owner().enforce(table, "resource"));
+
+            await(guard.lockAndWrite(
+                            locks,
+                            request,
+                            connection -> connection
+                                    .run("INSERT INTO " + table + " VALUES ('" + resource + "')")
+                                    .thenReturn(true))
+                    .repeat(1)
+                    .then());
+
+            assertThat(database.number("SELECT count(*) FROM " + table)).isEqualTo(2);
+        }
+
+        @Test
+        void endsTheTransactionOfAPausedHolderWithItsLease() { // E13
+            await(guard.lockAndWrite(locks, request, this::addOne));
+            TcpProxy proxy = proxy();
+            Sinks.Empty<Void> resume = Sinks.empty();
+            GuardSubject pausing =
+                    behind(proxy, 1).with(FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofHours(1)));
+            Mono<String> paused =
+                    open(work -> pausing.lockAndWrite(locks, request.leaseTime(Duration.ofSeconds(3)), work), resume);
+            proxy.holdRequests();
+
+            await(guard.with(PATIENT).advance(resource, Database.token(1_000)));
+            proxy.heal();
+            resume.tryEmitEmpty();
+
+            failure(paused);
+            assertThat(written()).isZero();
+        }
+
+        @Test
+        void startsNoWorkOnALeaseThatEndedDuringTheWaitForTheFence() {
+            await(guard.advance(resource, first));
+            backend.counter.set(first.value());
+            GuardSession earlier = checked(resource, first);
+            Sinks.Empty<Void> lost = Sinks.empty();
+            LockClient client =
+                    LockClient.create(backend, LockClientOptions.defaults().observer(new LockObserver() {
+                        @Override
+                        public void leaseLost(Lease lease, LeaseLoss loss, Duration held) {
+                            lost.tryEmitEmpty();
+                        }
+                    }));
+            LockRequest renewing =
+                    request.renewalInterval(Duration.ofMillis(50)).uncancellableWork();
+            Mono<Long> sale = start(guard.with(PATIENT).lockAndWrite(client, renewing, this::addOne));
+            database.awaitBlocked("fencing_guard", 1);
+
+            backend.held.clear();
+            await(lost.asMono());
+            await(earlier.commit());
+
+            assertThat(failure(sale)).isInstanceOf(LeaseLostException.class);
+            await(client.close());
+            assertThat(database.number(amount())).isZero();
+        }
+    }
+}
