@@ -93,7 +93,8 @@ final class KeyedRequest {
     }
 
     private Mono<String> work(Connection connection, Restartable restartable) {
-        RequestTransaction opened = new RequestTransaction(setup, connection, restartable, this::stop);
+        RequestTransaction opened = new RequestTransaction(
+                setup, exchange.getRequest().getPath().value(), connection, restartable, this::stop);
         transaction = opened;
         Mono<String> result = Mono.fromRunnable(() -> attempt.begin(earlierHeaders))
                 .then(opened.checkLease())

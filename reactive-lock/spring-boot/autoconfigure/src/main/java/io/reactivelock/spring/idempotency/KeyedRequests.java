@@ -21,6 +21,8 @@ import io.reactivelock.spring.internal.Headers;
 import java.net.URI;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.http.HttpHeaders;
@@ -44,15 +46,20 @@ final class KeyedRequests {
     private final Setup setup;
     private final IdempotencyOptions options;
     private final IdempotencyCaller caller;
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /** @param transactionGuard the guard if {@code reactive-lock.fencing.transactions} is on, otherwise null */
+    /**
+     * @param transactionGuard the guard if {@code reactive-lock.fencing.transactions} is on, otherwise null
+     * @param onUnseenJoin gets the path of a request that a transaction has joined past the {@link JoiningManager}
+     */
     record Setup(
             IdempotencyOptions options,
             ConnectionFactory pool,
             SqlOnce<Connection> once,
             Intake intake,
             ServerCodecConfigurer codecs,
-            @Nullable R2dbcFencingGuard transactionGuard) {}
+            @Nullable R2dbcFencingGuard transactionGuard,
+            Consumer<String> onUnseenJoin) {}
 
     KeyedRequests(ApplicationContext beans, IdempotencyProperties properties) {
         this.options = PropertyOptions.of(properties)
@@ -75,8 +82,25 @@ final class KeyedRequests {
                 ClassUtils.isPresent(POOL, beans.getClassLoader()) ? Pools.maxSize(pool) : 0,
                 new Intake.Store(once::lookUp, (operation, result) -> once.remember(operation, unused -> result)));
         this.setup = new Setup(
-                options, pool, once, intake, beans.getBean(ServerCodecConfigurer.class), checks ? guard : null);
+                options,
+                pool,
+                once,
+                intake,
+                beans.getBean(ServerCodecConfigurer.class),
+                checks ? guard : null,
+                this::warnOfUnseenJoin);
         this.caller = beans.getBeanProvider(IdempotencyCaller.class).getIfAvailable(PrincipalCaller::new);
+    }
+
+    /** Spring ignores the definition of a joining transaction, and its final methods show it to no subclass. */
+    private void warnOfUnseenJoin(String path) {
+        if (hasWarned.compareAndSet(false, true)) {
+            LOG.warn(
+                    "The idempotent request to {} uses a transaction manager that was injected by its class or by a"
+                            + " qualifier. A transaction of this manager that joins the request cannot set an isolation"
+                            + " level. Inject ReactiveTransactionManager without a qualifier, or use @Transactional.",
+                    path);
+        }
     }
 
     /** Loaded only with r2dbc-pool. */

@@ -7,6 +7,7 @@ import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.springframework.r2dbc.connection.ConnectionHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -25,11 +26,15 @@ final class RequestConnection extends ConnectionHolder {
     private final Connection guarded;
     private final Map<Object, Boolean> rollbackOnlyAtSavepoints = new ConcurrentHashMap<>();
     private final Parts parts;
+    private final AtomicInteger expectedJoins = new AtomicInteger();
+    private final Runnable onUnseenJoin;
     private volatile boolean isRollbackOnly;
     private volatile boolean hasEnded;
 
-    RequestConnection(Connection lent, Parts parts) {
+    /** @param onUnseenJoin runs when a manager joins without {@link #expectJoin} */
+    RequestConnection(Connection lent, Parts parts, Runnable onUnseenJoin) {
         super(lent, true);
+        this.onUnseenJoin = onUnseenJoin;
         this.lent = lent;
         this.parts = parts;
         this.guarded = (Connection) Proxy.newProxyInstance(
@@ -41,6 +46,19 @@ final class RequestConnection extends ConnectionHolder {
     @Override
     public Connection getConnection() {
         return guarded;
+    }
+
+    void expectJoin() {
+        expectedJoins.incrementAndGet();
+    }
+
+    /** A manager asks once for each transaction that it begins. */
+    @Override
+    protected boolean isTransactionActive() {
+        if (expectedJoins.getAndUpdate(count -> Math.max(0, count - 1)) == 0) {
+            onUnseenJoin.run();
+        }
+        return super.isTransactionActive();
     }
 
     @Override

@@ -83,14 +83,19 @@ final class RequestTransaction {
     private record Joined(Parts.Part part, boolean hasSavepoint, int synchronizations) {}
 
     RequestTransaction(
-            KeyedRequests.Setup setup, Connection connection, Restartable transaction, Consumer<Problem> stop) {
+            KeyedRequests.Setup setup,
+            String path,
+            Connection connection,
+            Restartable transaction,
+            Consumer<Problem> stop) {
         this.pool = setup.pool();
         this.isMySql = R2dbcPool.isMySql(pool);
         this.guard = setup.transactionGuard();
         this.connection = connection;
         this.parts = new Parts(level -> restart(transaction, level), transaction.levelOfSession(), stop, isMySql);
         this.mayDefer = !isMySql;
-        this.handle = new RequestConnection(connection, parts);
+        this.handle = new RequestConnection(
+                connection, parts, () -> setup.onUnseenJoin().accept(path));
         resources.bindResource(pool, handle);
         resources.setActualTransactionActive(true);
         resources.setCurrentTransactionName(NAME);
@@ -154,7 +159,11 @@ final class RequestTransaction {
                 ReactiveTransactionManager manager, TransactionDefinition definition, boolean isInner) {
             int propagation = definition.getPropagationBehavior();
             boolean isNested = propagation == TransactionDefinition.PROPAGATION_NESTED;
-            if (handle.isVoid() || isSuspended() || APART.contains(propagation) || !uses(manager)) {
+            if (isSuspended() || !uses(manager)) {
+                return manager.getReactiveTransaction(definition);
+            }
+            handle.expectJoin();
+            if (handle.isVoid() || APART.contains(propagation)) {
                 return manager.getReactiveTransaction(definition);
             }
             Parts.Part part = parts.add(definition, isInner);

@@ -23,8 +23,14 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.r2dbc.connection.R2dbcTransactionManager;
+import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.web.util.pattern.PathPatternParser;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -75,6 +81,24 @@ class WithAndWithoutKeyTest implements HandlerTable {
                                 .then(till.books.joining(twice.then(repair)))
                                 .thenReturn("paid")),
                 row("outside a method", "409  [Early] []", "500 rolled-back [Early] []", (each, exchange) -> twice));
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsOnlyOfAManagerThatHidesTheLevelOfItsTransactions(CapturedOutput log) { // R12
+        Order seen = till.order();
+        seen.handle(exchange -> till.books
+                .joining(till.books.apart(seen.write("audit")))
+                .as(TransactionalOperator.create(till.context.getBean(ReactiveTransactionManager.class))::transactional)
+                .thenReturn("paid"));
+        order.handle(exchange -> order.write("a")
+                .as(TransactionalOperator.create(till.context.getBean(R2dbcTransactionManager.class))::transactional)
+                .thenReturn("paid"));
+
+        assertThat(seen.send().body()).isEqualTo("paid");
+        assertThat(order.send().body()).isEqualTo("paid");
+
+        assertThat(log).contains(order.path + " uses a transaction manager that was injected by its class");
     }
 
     @Test
