@@ -4,11 +4,11 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -19,6 +19,8 @@ import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * Post-processor that fences the connections of the only or primary {@link DataSource}. Another one may be a replica,
@@ -27,6 +29,8 @@ import org.springframework.beans.factory.support.AbstractBeanDefinition;
  */
 @SuppressWarnings("serial") // like its superclass: a post-processor is never serialised
 final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
+    private static final Logger LOG = Loggers.getLogger(FencedDataSources.class);
+
     private final transient ConfigurableListableBeanFactory beans;
     private final transient Supplier<FencingGuardOptions> options;
     final transient LateObservers observers = new LateObservers();
@@ -46,9 +50,37 @@ final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
     }
 
     /**
+     * Makes Spring create the main pool, and names the others.
+     *
+     * @throws StartupException if no pool is the main one
+     */
+    FencedPool create() {
+        List<String> others = new ArrayList<>(names());
+        String main = others.stream()
+                .filter(this::isMain)
+                .findAny()
+                .orElseThrow(
+                        () -> new StartupException(
+                                "None of the DataSource beans " + names()
+                                        + " is primary, so no writes would be fenced.",
+                                "Mark the DataSource that your locked code writes to as @Primary. Or set"
+                                        + " reactive-lock.fencing.enabled=false, and use JdbcFencingGuard.dataSource() yourself."));
+        beans.getBean(main);
+        others.remove(main);
+        if (!others.isEmpty()) {
+            LOG.warn(
+                    "Only the DataSource '{}' is fenced, and not {}. Wrap one that locked code writes to directly in"
+                            + " JdbcFencingGuard.dataSource().",
+                    main,
+                    others);
+        }
+        return pool();
+    }
+
+    /**
      * @throws StartupException if Spring has created the bean before this post-processor
      */
-    FencedPool pool() {
+    private FencedPool pool() {
         FencedPool fenced = pool;
         if (fenced == null) {
             throw new StartupException(
@@ -92,13 +124,15 @@ final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
 
     /** Chooses as injection does, which cannot be asked while the bean is in creation. */
     private boolean isMain(String name) {
-        List<String> names = Stream.of(beans.getBeanNamesForType(DataSource.class, true, false))
-                .toList();
-        names = preferring(names, BeanDefinition::isAutowireCandidate);
+        List<String> names = preferring(names(), BeanDefinition::isAutowireCandidate);
         names = preferring(names, bean -> !(bean instanceof AbstractBeanDefinition own) || own.isDefaultCandidate());
         names = preferring(names, BeanDefinition::isPrimary);
         names = preferring(names, bean -> !bean.isFallback());
         return names.equals(List.of(name));
+    }
+
+    private List<String> names() {
+        return List.of(beans.getBeanNamesForType(DataSource.class, true, false));
     }
 
     private List<String> preferring(List<String> names, Predicate<BeanDefinition> property) {

@@ -10,10 +10,10 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
@@ -37,7 +37,7 @@ import reactor.core.publisher.Mono;
 @ConditionalOnClass(JdbcFencingGuard.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnBooleanProperty(name = "reactive-lock.fencing.enabled", matchIfMissing = true)
-@ConditionalOnSingleCandidate(DataSource.class)
+@ConditionalOnBean(DataSource.class)
 @EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
 @Import(StartUp.DatabaseInitializationOrder.class)
 @ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
@@ -49,19 +49,11 @@ final class JdbcGuardAutoConfiguration {
                 beans, () -> beans.getBean(FencingGuardProperties.class).options());
     }
 
-    /**
-     * Runs after all database initializers, so that migration tools see the database unchanged.
-     *
-     * @param created makes Spring create the pool first
-     */
+    /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
     @DependsOnDatabaseInitialization
-    FencedPool fencedPool(
-            DataSource created,
-            FencedDataSources sources,
-            FencingGuardProperties properties,
-            ReactiveLockProperties all) {
-        FencedPool pool = sources.pool();
+    FencedPool fencedPool(FencedDataSources sources, FencingGuardProperties properties, ReactiveLockProperties all) {
+        FencedPool pool = sources.create();
         pool.identify();
         // The general setting is ignored if the database has no guard.
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())

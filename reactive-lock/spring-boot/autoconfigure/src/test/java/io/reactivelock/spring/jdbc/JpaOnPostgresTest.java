@@ -10,12 +10,18 @@ import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 @ExtendWith(OutputCaptureExtension.class)
 class JpaOnPostgresTest extends JpaContract {
@@ -55,6 +61,41 @@ class JpaOnPostgresTest extends JpaContract {
             assertThat(sql.queryForObject("SELECT sold FROM stock", Integer.class))
                     .isOne();
         }
+    }
+
+    static class TwoPools {
+        @Bean
+        DataSource orders(Environment settings) {
+            return new DriverManagerDataSource(settings.getRequiredProperty("url"));
+        }
+
+        @Bean
+        DataSource reports(Environment settings) {
+            return orders(settings);
+        }
+    }
+
+    static class PrimaryPool {
+        @Bean
+        @Primary
+        DataSource front(@Qualifier("orders") DataSource orders) {
+            return new LazyConnectionDataSourceProxy(orders);
+        }
+    }
+
+    @Test
+    void leavesNoPoolUnfencedInSilence(CapturedOutput output) {
+        SpringApplicationBuilder withoutJpa = new SpringApplicationBuilder(
+                        TwoPools.class, InMemoryLocks.class, Boot.class)
+                .web(WebApplicationType.NONE)
+                .properties("url=" + newDatabase());
+        assertThatThrownBy(withoutJpa::run);
+        assertThat(output).contains("None of the DataSource beans [orders, reports] is primary");
+
+        application(newDatabase(), TwoPools.class, PrimaryPool.class)
+                .run("--reactive-lock.initialize-schema=always")
+                .close();
+        assertThat(output).contains("Only the DataSource 'front' is fenced, and not [dataSource, orders, reports]");
     }
 
     static class InMemoryLocks {
