@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
-import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -24,8 +23,7 @@ import reactor.util.context.Context;
  * The check at the commit on PostgreSQL. It travels in one text with COMMIT, and the server skips it if the transaction
  * has written nothing. A shared lock lets the transactions of one holder commit side by side.
  */
-record PostgresCommitCheck(
-        Link<?> link, PostgresFences fences, PostgresDialect dialect, FencingGuardOptions options, String what)
+record PostgresCommitCheck(Link<?> link, PostgresFences fences, PostgresDialect dialect, String what)
         implements CommitCheck {
     private static final Pattern PARAMETER = Pattern.compile("\\$(\\d+)");
 
@@ -135,26 +133,9 @@ record PostgresCommitCheck(
     }
 
     private String sql(List<Claim> claims) {
-        return """
-                DO $fence$ BEGIN
-                IF pg_catalog.pg_current_xact_id_if_assigned() IS NULL THEN RETURN; END IF;
-                IF pg_catalog.current_setting('lock_timeout') OPERATOR(pg_catalog.=) '0' THEN
-                    PERFORM pg_catalog.set_config('lock_timeout', '%s', true);
-                END IF;
-                %sEND $fence$""".formatted(
-                        options.lockTimeout().toMillis(),
-                        claims.stream().map(PostgresCommitCheck::sql).collect(Collectors.joining()));
-    }
-
-    /** The first comparison keeps a stale holder from waiting for its successor, who may wait for its rows. */
-    private static String sql(Claim claim) {
-        String resource = literal(claim.resource());
-        return """
-                PERFORM fencing_guard_confirm_2(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
-                PERFORM FROM fencing_guard WHERE resource OPERATOR(pg_catalog.=) %1$s FOR SHARE%4$s;
-                PERFORM fencing_guard_confirm_2(%1$s, %2$s::pg_catalog.int8, '%3$s'::pg_catalog.text);
-                """.formatted(
-                resource, claim.token().value(), claim.token().holder(), claim.holder() == null ? "" : " SKIP LOCKED");
+        return claims.stream()
+                .map(claim -> asText(fences.checkCommit(claim)).text())
+                .collect(Collectors.joining("; "));
     }
 
     static Sql asText(FenceCall call) {
@@ -166,14 +147,15 @@ record PostgresCommitCheck(
 
     /** A string travels as hexadecimal digits, which no setting of the session can misread. */
     private static String literal(Object value) {
+        if (value instanceof Number || value instanceof Boolean) {
+            return value.toString();
+        }
         if (value instanceof Object[] values) {
             return Arrays.stream(values)
                     .map(PostgresCommitCheck::literal)
                     .collect(Collectors.joining(", ", "ARRAY[", "]"));
         }
-        return value instanceof String text
-                ? "pg_catalog.convert_from(pg_catalog.decode('" + HexFormat.of().formatHex(text.getBytes(UTF_8))
-                        + "', 'hex'), 'UTF8')"
-                : Long.toString(((Number) value).longValue());
+        String digits = HexFormat.of().formatHex(((String) value).getBytes(UTF_8));
+        return "pg_catalog.convert_from(pg_catalog.decode('" + digits + "', 'hex'), 'UTF8')";
     }
 }

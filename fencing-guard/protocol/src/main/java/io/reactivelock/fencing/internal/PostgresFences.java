@@ -184,7 +184,7 @@ final class PostgresFences implements Fences {
 
     @Override
     public CommitCheck commitCheck(Link<?> callers, String what) {
-        return new PostgresCommitCheck(callers, this, dialect, transactions.options(), what);
+        return new PostgresCommitCheck(callers, this, dialect, what);
     }
 
     @Override
@@ -223,6 +223,10 @@ final class PostgresFences implements Fences {
 
     private Mono<String> ask(FenceCall call) {
         return transactions.ask(call.what(), link -> link.row(call).map(Reply::text));
+    }
+
+    FenceCall checkCommit(CommitCheck.Claim claim) {
+        return fence.checkCommit(claim.resource(), claim.token(), claim.holder() != null);
     }
 
     /** Returns a whole transaction that advances the fences, as a text that other statements can follow at once. */
