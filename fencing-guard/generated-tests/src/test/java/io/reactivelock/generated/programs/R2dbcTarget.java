@@ -50,6 +50,10 @@ final class R2dbcTarget implements Target {
         return Map.of(
                 "write", of((name, work) -> leased(name, guard.write(work))),
                 "writeOnce", of((name, work) -> leased(name, guard.writeOnce("operation", work))),
+                // the first lease creates the fence, so that the transaction can advance it
+                "lockAndWrite",
+                        of((name, work) ->
+                                leased(name, Mono.empty()).then(guard.lockAndWrite(locks, request(name), work))),
                 "Once.run", of(once::run),
                 "Once.remember",
                         of((name, work) ->
@@ -88,7 +92,11 @@ final class R2dbcTarget implements Target {
     }
 
     private <T> Mono<T> leased(String name, Mono<T> call) {
-        return guard.withLock(locks, LockRequest.of(name).leaseTime(Patience.LEASE), lease -> call);
+        return guard.withLock(locks, request(name), lease -> call);
+    }
+
+    private static LockRequest request(String name) {
+        return LockRequest.of(name).leaseTime(Patience.LEASE);
     }
 
     /** Locks the row, so that the next holder's read waits for this transaction. */

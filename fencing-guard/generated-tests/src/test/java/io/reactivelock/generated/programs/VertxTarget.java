@@ -43,6 +43,10 @@ final class VertxTarget implements Target {
         return Map.of(
                 "write", of((name, work) -> leased(name, token -> guard.write(name, token, work))),
                 "writeOnce", of((name, work) -> leased(name, token -> guard.writeOnce(name, token, "operation", work))),
+                // the first lease creates the fence, so that the transaction can advance it
+                "lockAndWrite",
+                        of((name, work) -> leased(name, token -> Future.succeededFuture())
+                                .compose(created -> guard.lockAndWrite(locks, request(name), work))),
                 "VertxOnce.run", of(once::run),
                 "VertxOnce.remember",
                         of((name, work) ->
@@ -64,8 +68,11 @@ final class VertxTarget implements Target {
     }
 
     private <T> Future<T> leased(String name, Function<FencingToken, Future<T>> call) {
-        return guard.withLock(
-                locks, LockRequest.of(name).leaseTime(Patience.LEASE), lease -> call.apply(lease.token()));
+        return guard.withLock(locks, request(name), lease -> call.apply(lease.token()));
+    }
+
+    private static LockRequest request(String name) {
+        return LockRequest.of(name).leaseTime(Patience.LEASE);
     }
 
     @Override
