@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * An application's connection. It can be borrowed before a lock and outlast it, so each transaction asks the thread
  * for its leases. (W3)
  *
- * <pre>{@code
+ * <pre>
  * the connection has      a statement under leases             a statement without
  * ----------------------  -----------------------------------  ----------------------
  * auto-commit             a read follows the advance; a write  passes
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * no transaction yet      advances, and begins a fenced one    passes, and begins one
  * a fenced transaction    joins, unless it has a further one   joins
  * another transaction     is refused                           passes
- * }</pre>
+ * </pre>
  *
  * <p>A thread that gets this connection from a holder has that holder's leases on it.
  */

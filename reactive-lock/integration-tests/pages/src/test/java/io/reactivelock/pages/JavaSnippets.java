@@ -39,7 +39,7 @@ final class JavaSnippets {
     /** In the order in which they are tried; what stands before the snippet is one line. */
     private enum Shape {
         FILE("", ""),
-        STATEMENTS("abstract class %s extends Preamble { void shown() {", "}}"),
+        STATEMENTS("abstract class %s extends Preamble { void shown() throws Exception {", "}}"),
         MEMBERS("abstract class %s extends Preamble {", "}");
 
         private final String begin;
