@@ -1,6 +1,15 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.redis.Resp.EMPTY;
+import static io.reactivelock.redis.Resp.writeLength;
+import static io.reactivelock.redis.Resp.writeNumber;
+import static io.reactivelock.redis.Resp.writeRest;
+import static io.reactivelock.redis.Resp.writeString;
+
+import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.protocol.AsyncCommand;
+import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.netty.buffer.ByteBuf;
 import io.reactivelock.Holder;
@@ -10,10 +19,15 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** One script call that carries several commands. */
-final class CommandBatch extends RedisCall {
+/**
+ * One script call that carries several commands. The batch is also the call's arguments: it encodes itself straight
+ * into the connection's buffer, because Lettuce's own arguments cost several objects each.
+ */
+final class CommandBatch extends CommandArgs<String, String> {
     /** A generous size of one encoded command, so that the buffer grows at most once. */
     private static final int BYTES_PER_COMMAND = 256;
 
@@ -25,12 +39,20 @@ final class CommandBatch extends RedisCall {
     private final RedisScript script;
     private final boolean byDigest;
     private final List<Pending<?>> commands;
+
+    /** Counts the commands that are not cancelled, plus one until the batch is sent. */
+    private final AtomicInteger interested = new AtomicInteger(1);
+
+    private @Nullable AsyncCommand<String, String, String> call;
+    private volatile @Nullable StatefulConnection<String, String> connection;
+    private volatile boolean written;
     private boolean lean;
 
     /** The number of commands that need no repeat; negative while a lean batch waits for its reply. */
     private volatile int served = -1;
 
     CommandBatch(RedisScript script, boolean byDigest, ScriptKeys keys, Scope scope, int capacity) {
+        super(StringCodec.UTF8);
         this.script = script;
         this.byDigest = byDigest;
         this.keys = keys;
@@ -88,18 +110,42 @@ final class CommandBatch extends RedisCall {
         return batches;
     }
 
-    @Override
-    CommandType type() {
-        return byDigest ? CommandType.EVALSHA : CommandType.EVAL;
+    /** Hands the batch to Lettuce, which throws if its client was shut down. Returns the pending reply. */
+    AsyncCommand<String, String, String> send(StatefulConnection<String, String> target) {
+        connection = target;
+        AsyncCommand<String, String, String> sent = RedisScript.dispatch(
+                target,
+                byDigest ? CommandType.EVALSHA : CommandType.EVAL,
+                this,
+                StringCodec.UTF8,
+                () -> commands.forEach(Pending::markUnanswered));
+        call = sent;
+        loseInterest();
+        return sent;
     }
 
-    @Override
-    StringCodec replyCodec() {
-        return StringCodec.UTF8;
+    /** Returns the connection that the batch was sent on. */
+    StatefulConnection<String, String> connection() {
+        return Objects.requireNonNull(connection, "connection");
+    }
+
+    /** Returns true once no later batch of any thread can overtake this one. */
+    boolean isWritten() {
+        return written || (call != null && call.isDone());
+    }
+
+    void gainInterest() {
+        interested.incrementAndGet();
+    }
+
+    /** Withdraws the batch from Lettuce's queue once all of its commands are cancelled. (A3) */
+    void loseInterest() {
+        if (interested.decrementAndGet() == 0 && call != null) {
+            call.cancel();
+        }
     }
 
     /** Gives each command its line of the reply. */
-    @Override
     void complete(String reply) {
         int from = 0;
         int lines = lean ? served : commands.size();
@@ -111,14 +157,8 @@ final class CommandBatch extends RedisCall {
         }
     }
 
-    @Override
     void fail(Throwable error) {
         commands.forEach(pending -> pending.fail(error));
-    }
-
-    @Override
-    void markUnanswered() {
-        commands.forEach(Pending::markUnanswered);
     }
 
     /** A Cluster client routes the call by this key. */
@@ -132,14 +172,16 @@ final class CommandBatch extends RedisCall {
         return 2 + keyCount() + commands.size();
     }
 
+    /** Lettuce calls this again if it repeats the batch after a reconnect. */
     @Override
-    void writeTo(ByteBuf out) {
+    public void encode(ByteBuf out) {
         byte[] body = byDigest ? script.digest : script.text;
         out.ensureWritable(body.length + BYTES_OF_TERMS + BYTES_PER_COMMAND * commands.size());
         writeString(out, body, EMPTY);
         writeNumber(out, keyCount());
         writeKeys(out);
         writeArguments(out);
+        written = true;
     }
 
     LockCommand<?> command(int index) {

@@ -1,17 +1,14 @@
 package io.reactivelock.redis;
 
-import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.protocol.AsyncCommand;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.redis.LockCommand.Pending;
-import io.reactivelock.redis.ScriptKeys.Scope;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -26,48 +23,35 @@ import reactor.util.concurrent.Queues;
  * Steps that can call a subscriber are collected as callbacks, and run after the loop. Commands that a subscriber
  * submits during a delivery, such as a release in {@code onNext}, are sent together when the delivery ends.
  *
- * <p>An attempt that finds the connection idle may leave as a {@link Shortcut}. If the server declines it, the command
- * is repeated in a batch. A later command on the same lock starts that repeat at once, and so cannot overtake it.
- * Batches save keys in a similar way, as {@link LeanBatches}.
+ * <p>A batch is repeated only if the server has not run it: see {@link RejectedBatches} and {@link LeanBatches}.
  */
 final class CommandBatcher {
+    /** A smaller batch costs more as a call of its own than it saves in waiting. */
+    private static final int SMALLEST_HALF = 8;
+
     final ScriptKeys keys;
     private final LazyConnection<? extends StatefulConnection<String, String>> connection;
     private final MasterCheck master;
     private final RedisScript script;
-    private final Shortcuts shortcuts = new Shortcuts();
 
     private final Queue<Pending<?>> submitted =
             Queues.<Pending<?>>unboundedMultiproducer().get();
-    private final Queue<Rejected> rejected = new ConcurrentLinkedQueue<>();
+    private final RejectedBatches rejected;
     private final AtomicReference<@Nullable Throwable> connectFailure = new AtomicReference<>();
-    private final AtomicInteger inFlight = new AtomicInteger();
+    private final AtomicInteger batchesInFlight = new AtomicInteger();
+    private final AtomicInteger commandsInFlight = new AtomicInteger();
 
     /** The drain loop's work counter. The thread that raises it from 0 is the sender. */
     private final AtomicInteger sendRequests = new AtomicInteger();
 
-    // The sender alone uses these five. All unwritten calls are from lastSender.
+    // The sender alone uses these four. All unwritten batches are from lastSender.
     private final Deque<Pending<?>> waiting = new ArrayDeque<>();
-    private final Deque<RedisCall> unwritten = new ArrayDeque<>();
+    private final Deque<CommandBatch> unwritten = new ArrayDeque<>();
     private final LeanBatches lean = new LeanBatches();
     private @Nullable Thread lastSender;
 
-    /** The last shortcut, while its command may need a repeat. */
-    private @Nullable Shortcut shortcut;
-
     private volatile boolean connecting;
     private volatile @Nullable Thread delivering;
-
-    /**
-     * A batch that the server has rejected without running it, so that it is safe to repeat.
-     *
-     * @param narrower the keys to declare next time; null if the server did not know the script
-     */
-    private record Rejected(CommandBatch batch, @Nullable Scope narrower) {
-        List<CommandBatch> retries() {
-            return narrower == null ? List.of(batch.withScriptText()) : batch.split(narrower);
-        }
-    }
 
     CommandBatcher(
             LazyConnection<? extends StatefulConnection<String, String>> connection,
@@ -78,6 +62,7 @@ final class CommandBatcher {
         this.master = master;
         this.keys = keys;
         this.script = script;
+        this.rejected = new RejectedBatches(keys);
     }
 
     void submit(Pending<?> pending) {
@@ -132,12 +117,13 @@ final class CommandBatcher {
                 || !waiting.isEmpty()
                 || !rejected.isEmpty()
                 || connectFailure.get() != null
-                || (shortcut != null && shortcut.isDeclined())
                 || lean.hasSettled();
     }
 
     private void sendOrFail(List<Runnable> callbacks) {
-        takeSubmitted();
+        for (Pending<?> pending = submitted.poll(); pending != null; pending = submitted.poll()) {
+            waiting.add(pending);
+        }
         lean.retire(waiting);
         Throwable failure = connectFailure.getAndSet(null);
         if (failure != null) {
@@ -159,36 +145,11 @@ final class CommandBatcher {
         }
         Throwable refusal = master.refusal(opened);
         if (refusal == null) {
-            sendRetries(opened, callbacks);
-            sendShortcut(opened, callbacks);
+            rejected.drain(repeat -> send(repeat, opened, callbacks));
             sendWaiting(opened, callbacks);
         } else {
             connection.expectReply();
             failAll(connection.explain(opened, refusal), callbacks);
-        }
-    }
-
-    private void takeSubmitted() {
-        for (Pending<?> pending = submitted.poll(); pending != null; pending = submitted.poll()) {
-            // Without an order of calls, a repeat could arrive after the commands that follow the shortcut's reply.
-            if (shortcut != null
-                    && shortcut.sharesLockWith(pending)
-                    && keys.topology().isOrdered()) {
-                retire(shortcut);
-            }
-            waiting.add(pending);
-        }
-        if (shortcut != null && (shortcut.isDeclined() || shortcut.pending.isEnded())) {
-            retire(shortcut);
-        }
-    }
-
-    /** Repeats the shortcut's command, unless it has ended. Attempts are safe to repeat. (A2) */
-    private void retire(Shortcut last) {
-        shortcut = null;
-        if (!last.pending.isEnded()) {
-            last.pending.markRepeated(last);
-            waiting.addFirst(last.pending);
         }
     }
 
@@ -197,10 +158,7 @@ final class CommandBatcher {
         List<Pending<?>> failed = List.copyOf(waiting);
         waiting.clear();
         callbacks.add(() -> failed.forEach(pending -> pending.fail(reason)));
-        for (Rejected next = rejected.poll(); next != null; next = rejected.poll()) {
-            CommandBatch batch = next.batch();
-            callbacks.add(() -> batch.fail(reason));
-        }
+        rejected.drain(repeat -> callbacks.add(() -> repeat.fail(reason)));
     }
 
     /**
@@ -208,7 +166,7 @@ final class CommandBatcher {
      * only after its own batches, or after batches that are written. Otherwise the next reply resumes the sending. (A4)
      */
     private boolean wouldOvertake() {
-        RedisCall first = unwritten.peek();
+        CommandBatch first = unwritten.peek();
         while (first != null && first.isWritten()) {
             unwritten.remove();
             first = unwritten.peek();
@@ -216,65 +174,56 @@ final class CommandBatcher {
         return first != null && lastSender != Thread.currentThread();
     }
 
-    private void sendRetries(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
-        for (Rejected next = rejected.poll(); next != null; next = rejected.poll()) {
-            next.retries().forEach(batch -> sendBatch(batch, opened, callbacks));
-        }
-    }
-
-    /** Needs an idle connection, because the shortcut would overtake an earlier batch that the server rejects. */
-    private void sendShortcut(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
-        if (waiting.size() == 1 && shortcut == null && lean.isEmpty() && inFlight.get() == 0 && rejected.isEmpty()) {
-            shortcut = shortcuts.find(waiting.element());
-            if (shortcut != null && waiting.remove().assignTo(shortcut)) {
-                send(shortcut, opened, callbacks);
-            }
-        }
-    }
-
     private void sendWaiting(StatefulConnection<String, String> opened, List<Runnable> callbacks) {
         RedisTopology topology = keys.topology();
-        int maxSize = topology.maxBatchSize;
-        while (canTakeNext() && (inFlight.get() < topology.maxBatchesInFlight || waiting.size() >= maxSize)) {
-            CommandBatch batch =
-                    new CommandBatch(script, true, keys, topology.scope(), Math.min(waiting.size(), maxSize));
-            while (batch.size() < maxSize && canTakeNext()) {
+        while (canTakeNext()
+                && (batchesInFlight.get() < topology.maxBatchesInFlight || waiting.size() >= topology.maxBatchSize)) {
+            int size = nextSize(topology.maxBatchSize);
+            CommandBatch batch = new CommandBatch(script, true, keys, topology.scope(), size);
+            while (batch.size() < size && canTakeNext()) {
                 batch.include(waiting.remove());
             }
             if (!keys.hasLegacy()) {
                 lean.consider(batch);
             }
-            sendBatch(batch, opened, callbacks);
+            send(batch, opened, callbacks);
         }
+    }
+
+    /**
+     * Takes at most half of the unanswered commands, so that the server runs one batch while the client delivers the
+     * other. With all commands in one batch, each side would wait for the other.
+     */
+    private int nextSize(int maxSize) {
+        int half = (commandsInFlight.get() + waiting.size() + 1) / 2;
+        return waiting.size() >= maxSize ? maxSize : Math.min(waiting.size(), Math.max(half, SMALLEST_HALF));
     }
 
     private boolean canTakeNext() {
         return !waiting.isEmpty() && !lean.delays(waiting.element());
     }
 
-    private void sendBatch(CommandBatch batch, StatefulConnection<String, String> opened, List<Runnable> callbacks) {
-        if (batch.size() > 0) {
-            send(batch, opened, callbacks);
-        }
-    }
-
     @SuppressWarnings("CatchingUnchecked") // even after an Error of the driver, the commands need an answer
-    private void send(RedisCall call, StatefulConnection<String, String> opened, List<Runnable> callbacks) {
-        inFlight.incrementAndGet();
+    private void send(CommandBatch batch, StatefulConnection<String, String> opened, List<Runnable> callbacks) {
+        if (batch.size() == 0) {
+            return;
+        }
+        batchesInFlight.incrementAndGet();
+        commandsInFlight.addAndGet(batch.size());
         connection.expectReply();
         AsyncCommand<String, String, String> sent;
         try {
-            sent = call.send(opened);
+            sent = batch.send(opened);
         } catch (Throwable refused) {
-            callbacks.add(() -> settle(call, null, refused));
+            callbacks.add(() -> settle(batch, null, refused));
             return;
         }
         if (keys.topology().isOrdered()) {
-            unwritten.add(call);
+            unwritten.add(batch);
             lastSender = Thread.currentThread();
         }
-        // The call may have ended already, and then onComplete delivers at once.
-        callbacks.add(() -> sent.onComplete((reply, error) -> ended(call, reply, error)));
+        // The batch may have ended already, and then onComplete delivers at once.
+        callbacks.add(() -> sent.onComplete((reply, error) -> ended(batch, reply, error)));
     }
 
     private void connect() {
@@ -298,51 +247,39 @@ final class CommandBatcher {
         drain();
     }
 
-    private void ended(RedisCall call, @Nullable String reply, @Nullable Throwable error) {
-        connection.ended(call.connection(), error);
+    private void ended(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
+        connection.ended(batch.connection(), error);
         if (reply == null || master.isMaster()) {
-            settle(call, reply, error);
+            settle(batch, reply, error);
         } else {
-            master.confirm(reply).subscribe(valid -> settle(call, valid, null), e -> settle(call, null, e));
+            master.confirm(reply).subscribe(valid -> settle(batch, valid, null), e -> settle(batch, null, e));
         }
     }
 
-    /** Queues a rejected call for a retry, or delivers its outcome. Then sends the commands that have waited. */
-    private void settle(RedisCall call, @Nullable String reply, @Nullable Throwable error) {
-        boolean isRetried = call instanceof CommandBatch batch
-                ? queueRetry(batch, reply, error)
-                : shortcuts.declines((Shortcut) call, reply, error);
-        inFlight.decrementAndGet();
+    /** Queues a rejected batch for a retry, or delivers its outcome. Then sends the commands that have waited. */
+    private void settle(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
+        boolean isRetried = batch.isLean()
+                ? LeanBatches.settle(batch, reply, error)
+                : error != null && rejected.offer(batch, error);
+        commandsInFlight.addAndGet(-batch.size());
+        batchesInFlight.decrementAndGet();
         if (!isRetried) {
             if (delivering == Thread.currentThread()) {
-                deliver(call, reply, error);
+                deliver(batch, reply, error);
                 return; // the enclosing delivery drains
             }
-            whileDelivering(() -> deliver(call, reply, error));
+            whileDelivering(() -> deliver(batch, reply, error));
         }
         drain();
     }
 
-    /** Returns false if the batch needs no retry. */
-    private boolean queueRetry(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
-        if (batch.isLean()) {
-            return LeanBatches.settle(batch, reply, error);
-        }
-        Scope narrower = error == null ? null : keys.narrow(batch.scope, error);
-        if (error instanceof RedisNoScriptException || narrower != null) {
-            return rejected.add(new Rejected(batch, narrower));
-        }
-        shortcuts.learnFrom(batch, reply);
-        return false;
-    }
-
-    private void deliver(RedisCall call, @Nullable String reply, @Nullable Throwable error) {
-        if (connection.isReplaced(call.connection())) {
-            call.fail(RedisErrors.replaced());
+    private void deliver(CommandBatch batch, @Nullable String reply, @Nullable Throwable error) {
+        if (connection.isReplaced(batch.connection())) {
+            batch.fail(RedisErrors.replaced());
         } else if (reply != null) {
-            call.complete(reply);
+            batch.complete(reply);
         } else {
-            call.fail(error == null ? new IllegalStateException("Redis answered nothing") : error);
+            batch.fail(error == null ? new IllegalStateException("Redis answered nothing") : error);
         }
     }
 }

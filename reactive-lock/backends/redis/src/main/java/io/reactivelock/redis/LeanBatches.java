@@ -2,7 +2,6 @@ package io.reactivelock.redis;
 
 import io.lettuce.core.RedisCommandExecutionException;
 import io.reactivelock.redis.LockCommand.Pending;
-import io.reactivelock.redis.LockCommand.Template;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -42,8 +41,7 @@ final class LeanBatches {
 
     private static boolean isPlain(CommandBatch batch) {
         for (int i = 0; i < batch.size(); i++) {
-            Template<?> template = batch.command(i).template;
-            if (template != Template.RELEASE && template.expiry.length == 0) {
+            if (!batch.command(i).template.isPlain) {
                 return false;
             }
         }

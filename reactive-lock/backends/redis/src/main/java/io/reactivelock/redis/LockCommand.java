@@ -43,7 +43,7 @@ final class LockCommand<T> extends Mono<T> {
     /** The part of a command that does not depend on its lock or holder, so that many commands can share it. */
     static final class Template<T> {
         /** The release of {@code lock.lua}. */
-        static final Template<Boolean> RELEASE = of("", ScriptFormat::isDone);
+        static final Template<Boolean> RELEASE = new Template<>("", "", true, true, ScriptFormat::isDone);
 
         /** Follows the holder in the script's argument. */
         final byte[] argument;
@@ -54,37 +54,33 @@ final class LockCommand<T> extends Mono<T> {
         /** False if the command's key is a client's channel, which has no queue keys to declare. */
         final boolean hasQueue;
 
-        /** The key's expiry for {@code free-lock.lua}; empty unless that script can serve the command. */
-        final byte[] expiry;
+        /** Whether the fast path of {@code lock.lua} serves the command on an uncontended lock. */
+        final boolean isPlain;
 
         private final Parser<T> parser;
 
-        private Template(String argument, String terms, boolean hasQueue, String expiry, Parser<T> parser) {
+        private Template(String argument, String terms, boolean hasQueue, boolean isPlain, Parser<T> parser) {
             this.argument = ScriptFormat.bytes(argument);
             this.terms = ScriptFormat.bytes(terms);
             this.hasQueue = hasQueue;
-            this.expiry = ScriptFormat.bytes(expiry);
+            this.isPlain = isPlain;
             this.parser = parser;
         }
 
         static <T> Template<T> of(String argument, Parser<T> parser) {
-            return new Template<>(argument, "", true, "", parser);
+            return new Template<>(argument, "", true, false, parser);
         }
 
         static <T> Template<T> onChannel(String argument, Parser<T> parser) {
-            return new Template<>(argument, "", false, "", parser);
+            return new Template<>(argument, "", false, false, parser);
         }
 
-        static Template<AttemptResult> attempt(String argument, String terms, Duration leaseTime) {
-            return attempt(argument, terms, "", leaseTime);
-        }
-
-        static Template<AttemptResult> attempt(String argument, String terms, String expiry, Duration leaseTime) {
+        static Template<AttemptResult> attempt(String argument, String terms, boolean isPlain, Duration leaseTime) {
             return new Template<>(
                     argument,
                     terms,
                     true,
-                    expiry,
+                    isPlain,
                     (reply, from, to) -> ScriptFormat.attemptResult(reply, from, to, leaseTime));
         }
     }
@@ -139,9 +135,6 @@ final class LockCommand<T> extends Mono<T> {
         private volatile Object state = NEW;
         private volatile boolean unanswered;
 
-        /** A shortcut that may still wait in Lettuce's queue, although the command has moved on to a batch. */
-        private volatile @Nullable Shortcut overtaken;
-
         private Pending(LockCommand<T> command, CoreSubscriber<? super T> subscriber) {
             this.command = command;
             this.subscriber = subscriber;
@@ -156,50 +149,29 @@ final class LockCommand<T> extends Mono<T> {
 
         @Override
         public void cancel() {
-            if (STATE.getAndSet(this, ENDED) instanceof RedisCall call) {
-                call.loseInterest();
-            }
-            withdrawShortcut();
-        }
-
-        /** Keeps Lettuce from sending the shortcut after a reconnect, when no caller would own its grant. (A3) */
-        private void withdrawShortcut() {
-            Shortcut shortcut = overtaken;
-            if (shortcut != null) {
-                shortcut.loseInterest();
+            if (STATE.getAndSet(this, ENDED) instanceof CommandBatch batch) {
+                batch.loseInterest();
             }
         }
 
         /** Returns false if the subscriber has cancelled. The command must not be sent then. */
-        boolean assignTo(RedisCall call) {
-            call.gainInterest();
+        boolean assignTo(CommandBatch batch) {
+            batch.gainInterest();
             while (true) {
                 Object current = state;
                 if (current == ENDED) {
-                    call.loseInterest();
+                    batch.loseInterest();
                     return false;
                 }
-                if (STATE.compareAndSet(this, current, call)) {
+                if (STATE.compareAndSet(this, current, batch)) {
                     return true;
                 }
             }
         }
 
-        boolean isEnded() {
-            return state == ENDED;
-        }
-
         /** Notes that a call may have run the command without a reply, so that a later refusal proves nothing. */
         void markUnanswered() {
             unanswered = true;
-        }
-
-        /** Notes that the command is repeated, with or without a reply to its shortcut. */
-        void markRepeated(Shortcut shortcut) {
-            overtaken = shortcut;
-            if (!shortcut.isDeclined()) {
-                markUnanswered();
-            }
         }
 
         /** Delivers this command's line of the reply. */
@@ -232,7 +204,7 @@ final class LockCommand<T> extends Mono<T> {
 
         void fail(Throwable error) {
             if (end()) {
-                withdrawShortcut();
+
                 try {
                     LockBackendException failure = command.batcher.failure(command.lockName, error);
                     subscriber.onError(unanswered ? RedisErrors.afterLostReply(failure) : failure);

@@ -72,7 +72,7 @@ final class RedisLocks extends ScriptBackend {
         String queue = checkInterval == null ? "" : queueTerms(command, checkInterval, stretch, connections.topology);
         String terms = expiry + " " + command.tokenAbove() + ' ' + command.tokens() + ' ' + queue;
         boolean isPlain = command.tokenAbove() == 0 && command.tokens() == 1 && options.legacyKeyPrefix() == null;
-        return Template.attempt(retentionDigits, terms, isPlain ? Long.toString(expiry) : "", command.leaseTime());
+        return Template.attempt(retentionDigits, terms, isPlain, command.leaseTime());
     }
 
     @Override

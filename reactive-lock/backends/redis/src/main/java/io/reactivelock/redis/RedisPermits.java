@@ -54,7 +54,7 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
         String queue = checkInterval == null ? "" : ' ' + queueTerms(command, checkInterval, stretch, topology);
         String argument = permits.count() + " " + permits.limit() + ' ' + times(command.leaseTime()) + ' '
                 + command.tokenAbove() + queue;
-        return Template.attempt(argument, "", command.leaseTime());
+        return Template.attempt(argument, "", false, command.leaseTime());
     }
 
     private String times(Duration leaseTime) {

@@ -61,7 +61,6 @@ class CommandBatcherTest {
         backend = RedisLockBackend.create(client).keyPrefix(fixture.prefix);
         backend.connect().block(PATIENCE);
         get(cycle("warm"));
-        get(backend.tryAcquire(command("warm", holder()))); // loads the script for lone attempts
     }
 
     @AfterEach
@@ -75,8 +74,8 @@ class CommandBatcherTest {
     }
 
     @Test
-    @DisplayName("commands that arrive while calls are in flight form one batch, and each gets its own reply")
-    void formsOneBatch() {
+    @DisplayName("commands that arrive while calls are in flight form two batches, and each gets its own reply")
+    void formsTwoBatchesThatKeepClientAndServerBusy() {
         fixture.tryAcquire("n7", holder());
 
         Map<String, Long> cost = fixture.cost(() -> {
@@ -89,25 +88,25 @@ class CommandBatcherTest {
             assertThat(results).allMatch(Granted.class::isInstance);
         });
 
-        // two single calls, and one batch with all other commands
-        assertThat(cost).containsEntry("evalsha", 3L).containsEntry("time", 3L);
+        // two single calls, and the two halves of the other commands
+        assertThat(cost).containsEntry("evalsha", 4L).containsEntry("time", 4L);
     }
 
     @Test
-    @DisplayName("commands from onNext form one batch, after all replies are delivered")
-    void formsOneBatchAfterADelivery() {
+    @DisplayName("commands from onNext form batches, after all replies are delivered")
+    void formsBatchesAfterADelivery() {
         Map<String, Long> cost = fixture.cost(() -> assertThat(batched(
                         () -> Flux.range(0, 64).flatMap(i -> cycle("n" + i), 64).collectList()))
                 .hasSize(64)
                 .allMatch(freed -> freed));
 
         // the first two acquires, and later their releases, are sent alone
-        assertThat(cost.get("evalsha")).isLessThanOrEqualTo(6);
+        assertThat(cost.get("evalsha")).isLessThanOrEqualTo(10);
     }
 
     @Test
     @DisplayName("commands on one lock in one batch see the effects of the earlier ones")
-    void sameLockTwice() {
+    void commandsOnOneLockSeeEarlierEffects() {
         Holder first = holder();
         Holder second = holder();
         Holder third = holder();
@@ -132,7 +131,7 @@ class CommandBatcherTest {
 
     @Test
     @DisplayName("A2, D4: each attempt in a batch has its own terms, although equal terms are sent once")
-    void differentTerms() {
+    void eachAttemptInABatchKeepsItsOwnTerms() {
         long floor = 9_100_000_000_000_000_000L;
         List<Long> tokens = batched(() -> Flux.range(0, 64)
                 .flatMapSequential(
@@ -149,7 +148,7 @@ class CommandBatcherTest {
 
     @Test
     @DisplayName("a failed command reports its own lock name, and does not affect the others")
-    void failsAlone() {
+    void aFailedCommandDoesNotAffectItsBatch() {
         fixture.redis().lpush(fixture.lockKey("n13"), "foreign");
         fixture.redis().set(fixture.waitKey("n14"), "foreign");
         fixture.tryAcquire("n14", holder());
@@ -199,7 +198,7 @@ class CommandBatcherTest {
 
     @Test
     @DisplayName("A7: a call that meets an emptied script cache is sent in full, once, for all of its commands")
-    void unknownScript() {
+    void resendsTheScriptOnceAfterACacheFlush() {
         fixture.redis().scriptFlush();
 
         Map<String, Long> cost = fixture.cost(() -> assertThat(batched(() -> Flux.range(0, 64)
@@ -213,7 +212,7 @@ class CommandBatcherTest {
 
     @Test
     @DisplayName("A3: a command that is cancelled while it waits is not sent, but the others are")
-    void cancelledBeforeItIsSent() {
+    void sendsNoCancelledCommand() {
         List<AttemptResult> results = batched(() -> {
             IntStream.range(0, 20)
                     .mapToObj(i -> backend.tryAcquire(command("cancelled" + i, holder()))
@@ -233,7 +232,7 @@ class CommandBatcherTest {
 
     @Test
     @DisplayName("a subscriber that throws does not keep the others from their answers")
-    void throwingSubscriber() {
+    void aThrowingSubscriberDoesNotAffectTheOthers() {
         List<AttemptResult> results = batched(() -> Flux.range(0, 64)
                 .doOnNext(i -> backend.tryAcquire(command("thrown" + i, holder()))
                         .subscribe(
@@ -267,7 +266,7 @@ class CommandBatcherTest {
                         64)
                 .blockLast(Duration.ofMinutes(2));
 
-        assertThat(fixture.held()).isSubsetOf("warm"); // its lease may end meanwhile
+        assertThat(fixture.held()).isEmpty();
     }
 
     @Test
@@ -315,7 +314,7 @@ class CommandBatcherTest {
 
     @Test
     @DisplayName("batches on free locks omit the queue keys, until one meets a busy lock")
-    void leanBatches() {
+    void omitsQueueKeysUntilABatchMeetsABusyLock() {
         long full = requestBytes("a");
         becomeLean();
         assertThat(requestBytes("b")).isLessThan(full * 3 / 4);

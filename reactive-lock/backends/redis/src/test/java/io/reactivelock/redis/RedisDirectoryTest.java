@@ -62,7 +62,7 @@ class RedisDirectoryTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"locks", "permits", "bridge", "polling"})
-    @DisplayName("O3: neither a shortcut nor the memory of an earlier release lets a revoked holder release")
+    @DisplayName("O3: the memory of an earlier release does not let a revoked holder release")
     void releaseOfARevokedHolder(String kind) {
         LockBackend backend = switch (kind) {
             case "locks" -> fixture.backend;
@@ -72,10 +72,8 @@ class RedisDirectoryTest {
         };
         LockDirectory directory = backend.directory().orElseThrow();
         Holder holder = holder();
-        for (int cycle = 0; cycle < 4; cycle++) { // turns the shortcuts on
-            token(get(backend.tryAcquire(lasting("a", holder))));
-            assertThat(get(backend.release("a", holder))).isTrue();
-        }
+        token(get(backend.tryAcquire(lasting("a", holder))));
+        assertThat(get(backend.release("a", holder))).isTrue();
         token(get(backend.tryAcquire(lasting("a", holder))));
 
         assertThat(get(directory.revoke("a", hold(directory, "a")))).isTrue();

@@ -68,7 +68,6 @@ class RedisReplayTest {
         backend = RedisLockBackend.create(client.connect(), client.connectPubSub())
                 .keyPrefix(fixture.prefix);
         get(backend.tryAcquire(command("warm", holder())));
-        get(backend.tryAcquire(command("shortcut", holder())));
     }
 
     @AfterEach
@@ -81,9 +80,9 @@ class RedisReplayTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"shortcut", "batch", "script text"})
+    @ValueSource(strings = {"fast path", "slow path", "script text"})
     void reportsAGrantAsUnknown(String call) {
-        AcquireCommand command = new AcquireCommand("a", holder, LEASE, call.equals("shortcut") ? 0 : 1, 1);
+        AcquireCommand command = new AcquireCommand("a", holder, LEASE, call.equals("fast path") ? 0 : 1, 1);
 
         LockBackendException failure = repeat(backend.tryAcquire(command), () -> fixture.isHeld("a"), () -> {
             if (call.equals("script text")) {

@@ -15,12 +15,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SetArgs;
-import io.lettuce.core.api.StatefulRedisConnection;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -30,7 +28,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -42,15 +39,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
-/** Lone attempts of a backend that has seen free locks. */
-class ShortcutTest {
+/** Commands that find the connection idle, and so leave alone. */
+class LoneCommandTest {
     private static RedisServer server;
     private static RedisFixture fixture;
 
     private final Holder holder = holder();
     private TcpProxy proxy;
     private RedisClient client;
-    private StatefulRedisConnection<String, String> connection;
     private LockBackend backend;
 
     @BeforeAll
@@ -71,9 +67,7 @@ class ShortcutTest {
         fixture.redis().flushall();
         proxy = TcpProxy.to(server.host(), server.port());
         client = RedisClient.create(fixture.client.getResources(), RedisURI.create(proxy.host(), proxy.port()));
-        connection = client.connect();
-        backend = RedisLockBackend.polling(connection, fixture.prefix);
-        cycle("warm");
+        backend = RedisLockBackend.polling(client.connect(), fixture.prefix);
         cycle("warm");
     }
 
@@ -86,20 +80,10 @@ class ShortcutTest {
         proxy.close();
     }
 
-    @Test
-    @DisplayName("a lone attempt sends neither queue keys nor terms")
-    void shortRequest() {
-        long before = proxy.requestBytes();
-
-        acquire("a", holder);
-
-        assertThat(proxy.requestBytes() - before).isLessThan(150);
-    }
-
     @ParameterizedTest
     @ValueSource(longs = {0, -1, 0x0A202B0D_FFC30A20L})
-    @DisplayName("C3, D1: shortcuts store the values of lock.lua, with any bytes in a holder")
-    void sameValues(long bytes) {
+    @DisplayName("C3, D1: a holder may have any bytes")
+    void storesAnyBytesOfAHolder(long bytes) {
         Holder binary = new Holder(bytes, bytes);
         long first = acquire("a", binary);
         assertThat(fixture.stored("a")).isEqualTo(new StoredLock(first, binary, false));
@@ -116,7 +100,7 @@ class ShortcutTest {
 
     @Test
     @DisplayName("D1, D5: a token is the server's time, unless the last token was higher")
-    void tokens() {
+    void aTokenIsTheServersTimeOrHigher() {
         long now = fixture.serverTime().toNanos() / 1_000;
         assertThat(acquire("new", holder())).isGreaterThanOrEqualTo(now);
 
@@ -128,7 +112,7 @@ class ShortcutTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "1-...", "0000000000000000x...", "0 foreign value!-..."})
     @DisplayName("A9: a foreign value is not overwritten")
-    void foreignValue(String value) {
+    void doesNotOverwriteAForeignValue(String value) {
         fixture.redis().set(fixture.lockKey("a"), value, SetArgs.Builder.px(PATIENCE));
 
         assertThatExceptionOfType(LockBackendException.class)
@@ -138,19 +122,8 @@ class ShortcutTest {
     }
 
     @Test
-    @DisplayName("a busy lock costs one more call, but only after a free one")
-    void busyLock() {
-        fixture.tryAcquire("a", holder());
-        Runnable attempt =
-                () -> assertThat(get(backend.tryAcquire(command("a", holder)))).isInstanceOf(Busy.class);
-
-        assertThat(fixture.cost(attempt)).containsEntry("evalsha", 2L);
-        assertThat(fixture.cost(attempt)).containsEntry("evalsha", 1L);
-    }
-
-    @Test
     @DisplayName("F3: a release hands the lock to a waiter that came after the grant")
-    void handsOff() {
+    void handsOffToAWaiterThatCameAfterTheGrant() {
         Holder waiter = holder();
         acquire("a", holder);
         get(fixture.backend.enqueue(command("a", waiter), PATIENCE));
@@ -162,7 +135,7 @@ class ShortcutTest {
 
     @Test
     @DisplayName("C1, C2: a release after a loss frees no successor and creates no key")
-    void lostLease() {
+    void aReleaseAfterALossFreesNoSuccessor() {
         Holder successor = holder();
         Holder flushed = holder();
         acquire("a", holder);
@@ -179,8 +152,8 @@ class ShortcutTest {
     }
 
     @Test
-    @DisplayName("A2, C3: a shortcut that is repeated after a lost reply has one effect and the same result")
-    void lostReplies() {
+    @DisplayName("A2, C3: a command that is repeated after a lost reply has one effect and the same result")
+    void aRepeatedCommandHasOneEffect() {
         proxy.cutAfterReplyBytes(1, Cut.FIN);
         long token = token(get(untilAnswered(backend.tryAcquire(command("a", holder)))));
         assertThat(fixture.stored("a")).isEqualTo(new StoredLock(token, holder, false));
@@ -196,7 +169,7 @@ class ShortcutTest {
     }
 
     @Test
-    @DisplayName("a release does not overtake an attempt that the server declines")
+    @DisplayName("a release does not overtake an attempt that needs the slow path")
     void keepsTheOrder() {
         fixture.setFree("a", 9_000_000_000_000_000L);
         proxy.holdReplies();
@@ -208,40 +181,6 @@ class ShortcutTest {
         assertThat(token(get(Mono.fromFuture(attempt)))).isEqualTo(9_000_000_000_000_001L);
         assertThat(get(Mono.fromFuture(release))).isTrue();
         assertThat(fixture.isHeld("a")).isFalse();
-    }
-
-    @Test
-    @DisplayName("A3, A4: a repeat that cannot be sent is an unknown outcome, and its shortcut is not sent again")
-    void repeatWithoutConnection() {
-        proxy.swallowReplies();
-        CompletableFuture<AttemptResult> attempt =
-                backend.tryAcquire(command("a", holder)).toFuture();
-        await("the lock was granted", () -> fixture.isHeld("a"));
-        proxy.refuse();
-        proxy.cut(Cut.FIN);
-        await("the connection broke", () -> !connection.isOpen());
-
-        assertThatExceptionOfType(LockBackendException.class).isThrownBy(() -> acquire("a", holder()));
-
-        assertThatExceptionOfType(LockBackendException.class)
-                .isThrownBy(() -> get(Mono.fromFuture(attempt)))
-                .matches(e -> e.kind() == Kind.UNKNOWN);
-
-        fixture.redis().del(fixture.lockKey("a"));
-        proxy.heal();
-        get(untilAnswered(backend.tryAcquire(command("b", holder()))));
-
-        assertThat(fixture.isHeld("a")).isFalse();
-    }
-
-    @Test
-    @DisplayName("A7: an emptied script cache gets the shortcut's script again")
-    void unknownScript() {
-        fixture.redis().scriptFlush();
-
-        assertThat(fixture.cost(() -> acquire("a", holder)))
-                .isEqualTo(Map.of("evalsha", 1L, "eval", 1L, "get", 1L, "time", 1L, "psetex", 1L));
-        assertThat(fixture.cost(() -> acquire("b", holder()))).doesNotContainKey("eval");
     }
 
     @Test
