@@ -225,7 +225,7 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @Test
-        void aSessionsOwnLimitsStay() { // E13
+        void keepsTheSessionsOwnLockTimeout() { // E13
             FencingToken own = token(33);
             await(guard.advance(resource, own));
             GuardSession open = begin(READ_COMMITTED);
@@ -240,16 +240,16 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
 
         @ParameterizedTest
         @CsvSource({"1d, 30000", "0, 30000", "2min, 30000", "1234, 1234"})
-        void aServersLongerIdleTimeoutDoesNotCount(String ofServer, long counts) { // E13
+        void usesTheShorterOfTheServersAndTheGuardsIdleTimeout(String serverTimeout, long expectedMillis) { // E13
             FencingToken own = token(33);
-            GuardSubject subject = opened(database, Map.of("idle_in_transaction_session_timeout", ofServer));
+            GuardSubject subject = opened(database, Map.of("idle_in_transaction_session_timeout", serverTimeout));
             await(subject.advance(resource, own));
             GuardSession open = begin(subject, READ_COMMITTED);
 
             await(subject.check(open, resource, own));
 
             String idle = "SELECT setting::bigint FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
-            assertThat(await(open.number(idle))).isEqualTo(counts);
+            assertThat(await(open.number(idle))).isEqualTo(expectedMillis);
             await(open.rollback());
         }
     }

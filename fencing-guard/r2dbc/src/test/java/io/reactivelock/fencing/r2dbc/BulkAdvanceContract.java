@@ -54,7 +54,7 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
         Mono<Void> waiting = start(patient.advance(Map.of(a, second, b, second, c, second)));
         database.awaitBlocked("fencing_guard_advance", 1);
 
-        // neither what was advanced before nor what comes later
+        // The waiting advance locks neither the fence before b nor the fence after it.
         await(guard.write(a, second, connection -> connection.run("SELECT 1")));
         await(guard.write(c, first, connection -> connection.run("SELECT 1")));
         await(open.commit());
@@ -83,17 +83,17 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
 
     @Test
     void reportsEachResourceToTheObserver() {
-        List<String> told = Collections.synchronizedList(new ArrayList<>());
+        List<String> events = Collections.synchronizedList(new ArrayList<>());
         GuardSubject observed = guard.with(FencingGuardOptions.defaults().observer(new FencingGuardObserver() {
             @Override
             public void advanced(String advanced, FencingToken token, Duration took) {
-                told.add(advanced + " " + token.value());
+                events.add(advanced + " " + token.value());
             }
         }));
 
         await(observed.advance(Map.of(c, first, a, first, b, second)));
 
-        assertThat(told).containsExactly(a + " 33", b + " 34", c + " 33");
+        assertThat(events).containsExactly(a + " 33", b + " 34", c + " 33");
     }
 
     Map<String, FencingToken> numbered(int resources, long value) {
@@ -102,9 +102,9 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
                 .collect(Collectors.toMap(Function.identity(), name -> token(value)));
     }
 
-    long count(String what) {
+    long count(String expression) {
         return database.number(
-                "SELECT count(" + what + ") FROM fencing_guard WHERE resource LIKE '" + resource + ":%'");
+                "SELECT count(" + expression + ") FROM fencing_guard WHERE resource LIKE '" + resource + ":%'");
     }
 
     /** Adds the tests of PostgreSQL. */

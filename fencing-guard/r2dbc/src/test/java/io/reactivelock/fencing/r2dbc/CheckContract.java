@@ -40,7 +40,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
                     assertThat(stale.presented()).isEqualTo(33);
                     assertThat(stale.highest()).isEqualTo(34);
                 });
-        // whoever swallows the error cannot go on
+        // A caller that swallows the error cannot write in this transaction.
         assertState(failure(insert(late)), abortedState());
     }
 
@@ -141,7 +141,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
                 .concatMap(name -> guard.advance(name, first))
                 .then());
 
-        // a deadlock would end one of them in an error
+        // A deadlock would fail one of the transactions.
         await(Flux.range(0, 8)
                 .map(i -> connect(guard))
                 .flatMap(session -> database.begin(session, READ_COMMITTED)
@@ -241,7 +241,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
 
         @ParameterizedTest
         @ValueSource(strings = {"REPEATABLE READ", "SERIALIZABLE"})
-        void aSnapshotFromBeforeAnAdvanceIsRetryable(String isolation) { // E1, E4
+        void reportsASnapshotFromBeforeAnAdvanceAsTransient(String isolation) { // E1, E4
             await(guard.advance(resource, first));
             GuardSession late = begin(isolation);
             await(late.number("SELECT 1::bigint"));
@@ -252,7 +252,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
 
         @ParameterizedTest
         @ValueSource(strings = {"REPEATABLE READ", "SERIALIZABLE"})
-        void aHigherTokenMustBeAdvancedWhereTheSnapshotIsOfTheWholeTransaction(String isolation) { // E7
+        void requiresAnAdvanceForAHigherTokenAboveReadCommitted(String isolation) { // E7
             await(guard.advance(resource, first));
             GuardSession writing = checked(resource, first);
             await(insert(writing));
@@ -261,7 +261,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
             database.awaitBlocked("fencing_guard_check", 1);
             await(writing.commit());
 
-            // it would read without the row of the first holder
+            // The snapshot of the later transaction lacks the first holder's row.
             assertThat(failure(check)).hasMessageContaining("advance first");
             await(guard.advance(resource, second));
             GuardSession again = begin(isolation);
@@ -270,7 +270,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void aCheckInsideASavepointIsRefused() { // E6
+        void rejectsACheckInsideASavepoint() { // E6
             await(guard.advance(resource, first));
             GuardSession open = begin(READ_COMMITTED);
             await(open.run("SAVEPOINT before"));
@@ -279,7 +279,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void aHigherTokenInsideASavepointIsRefusedToo() { // E6
+        void rejectsAHigherTokenInsideASavepoint() { // E6
             await(guard.advance(resource, first));
             GuardSession open = begin(READ_COMMITTED);
             await(open.run("SAVEPOINT before"));
@@ -288,7 +288,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void aForeignKeyToTheFenceDoesNotLookLikeASavepoint() { // E6
+        void doesNotMistakeAForeignKeyLockForASavepoint() { // E6
             await(guard.advance(resource, first));
             String child = "child_" + UUID.randomUUID().toString().replace("-", "");
             database.execute(
@@ -304,7 +304,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void tenThousandResourcesCostTenThousandTimesOne() { // E15
+        void checksTenThousandResourcesWithoutATimeout() { // E15
             String many = "INSERT INTO fencing_guard SELECT '" + resource + ":' || i, 33, '" + first.holder()
                     + "' FROM generate_series(1, 10000) AS i";
             database.execute(many);
@@ -314,7 +314,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
             }
             GuardSession open = begin(READ_COMMITTED);
 
-            // a second here; two minutes where each resource looks at all before it
+            // A linear check takes about a second, a quadratic check two minutes.
             await(guard.check(open, tokens));
             await(open.rollback());
         }

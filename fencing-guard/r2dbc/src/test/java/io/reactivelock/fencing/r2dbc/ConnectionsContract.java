@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** No connection is lost, however a call ends. */
+/** The guard returns its connection to the pool, however a call ends. */
 public abstract class ConnectionsContract<D extends GuardDatabase> extends GuardContract<D> {
     private static final int CONNECTIONS = 4;
     private static final int CALLS = 2_000;
@@ -30,7 +30,7 @@ public abstract class ConnectionsContract<D extends GuardDatabase> extends Guard
 
     @Test
     void givesUpWaitingForAConnectionAndReturnsALateOne() { // G7
-        GuardSession only = fill();
+        GuardSession only = exhaustPool();
         GuardSubject hasty = guard.with(FencingGuardOptions.defaults()
                 .lockTimeout(Duration.ofMillis(10))
                 .replyTimeout(Duration.ofMillis(50)));
@@ -39,7 +39,7 @@ public abstract class ConnectionsContract<D extends GuardDatabase> extends Guard
         assertFails(hasty.write(resource, second, connection -> Mono.empty()), Kind.TRANSIENT);
         await(only.close());
 
-        // those that came too late are back, and can be had again
+        // The connections that arrived after the timeout are back in the pool, and usable.
         awaitBorrowed(CONNECTIONS - 1);
         await(guard.update(resource, second, DELETE_NONE));
     }
@@ -69,8 +69,8 @@ public abstract class ConnectionsContract<D extends GuardDatabase> extends Guard
         };
     }
 
-    /** Takes all connections and gives one of them. */
-    GuardSession fill() {
+    /** Borrows every connection of the pool, and returns the last. */
+    GuardSession exhaustPool() {
         return Objects.requireNonNull(
                 Flux.range(0, CONNECTIONS).concatMap(i -> guard.borrow()).blockLast(PATIENCE));
     }

@@ -43,7 +43,7 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
-/** No connection is lost, whatever is cancelled when. */
+/** The guard leaks no connection and no transaction, at any moment of a cancel. */
 class ConnectionsTest {
     private static final int CANCELS = 20_000;
 
@@ -76,18 +76,17 @@ class ConnectionsTest {
     }
 
     @Test
-    void cancelsAtRandomMomentsLeakNoConnectionAndNoTransaction() { // G7, C5
-        // what a cancelled call ends with has nobody to go to
+    void cancelsAtRandomMomentsLeakNoConnectionAndNoTransaction() { // G7, C5 ¶ The error of a cancelled call has no
+        // subscriber.
         Hooks.onErrorDropped(e -> {});
         Flux.range(0, CANCELS)
-                .flatMap(
-                        i -> cancelSometime(call(i), ThreadLocalRandom.current().nextInt(3_000)), 16)
+                .flatMap(i -> cancelAfter(call(i), ThreadLocalRandom.current().nextInt(3_000)), 16)
                 .then()
                 .block(Duration.ofMinutes(2));
 
         awaitNoneAcquired();
         assertThat(openTransactions()).isZero();
-        // and the pool still has its four
+        // The pool still serves writes.
         Flux.range(0, 8)
                 .flatMap(i -> guard.write(resource, token, connection -> run(connection, "SELECT 1")))
                 .then()
@@ -115,7 +114,7 @@ class ConnectionsTest {
 
         write.dispose();
 
-        // while the row is still locked
+        // The connection returns while the other transaction still locks the row.
         awaitNoneAcquired();
         run(other, "COMMIT").block(PATIENCE);
         assertThat(openTransactions()).isZero();
@@ -125,7 +124,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void aStatementThatCrossesTheCancelIsNotCommitted() throws Exception { // C5, E1
+    void doesNotCommitAStatementThatRacesWithACancel() throws Exception { // C5, E1
         CompletableFuture<Void> onDriversThread = new CompletableFuture<>();
         CompletableFuture<Void> cancelled = new CompletableFuture<>();
         CompletableFuture<Void> answered = new CompletableFuture<>();
@@ -134,7 +133,7 @@ class ConnectionsTest {
                         resource,
                         token,
                         connection -> run(connection, "SELECT 1").doOnSuccess(replied -> {
-                            // The work has passed its last look at the cancel, and is about to send its next statement.
+                            // The work has already checked for a cancel, and is about to send its next statement.
                             onDriversThread.complete(null);
                             cancelled.join();
                             run(connection, insert)
@@ -157,8 +156,8 @@ class ConnectionsTest {
     }
 
     @Test
-    void aCancelBeforeAConnectionCameSendsNothing() { // C5
-        Connection only = fill();
+    void aCancelWhileWaitingForAConnectionSendsNothing() { // C5
+        Connection only = exhaustPool();
         AtomicBoolean worked = new AtomicBoolean();
         Disposable write = guard.write(resource, token, connection -> Mono.fromRunnable(() -> worked.set(true)))
                 .subscribe();
@@ -174,10 +173,10 @@ class ConnectionsTest {
     }
 
     @Test
-    void aCancelThatCrossesTheGrantGivesTheConnectionBack() { // G7
+    void returnsAConnectionThatArrivesDuringACancel() { // G7
         BaseSubscriber<Void> subscriber = new BaseSubscriber<>() {};
         AtomicBoolean worked = new AtomicBoolean();
-        // the pool has given the connection away, and nobody has received it yet
+        // The cancel arrives after the pool has lent the connection, and before the guard receives it.
         R2dbcFencingGuard crossed = R2dbcFencingGuard.create(onGrant(
                 pool, connection -> Mono.fromRunnable(subscriber::cancel).thenReturn(connection)));
 
@@ -193,7 +192,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void noTransactionStaysOpenOnAConnectionThatCloseLeavesOpen() { // C5
+    void endsTheTransactionOnAConnectionThatIgnoresClose() { // C5
         Connection shared = database.connect();
         R2dbcFencingGuard onShared = R2dbcFencingGuard.create(
                 onGrant(database.factory(), unused -> Mono.from(unused.close()).thenReturn(withoutClose(shared))));
@@ -207,7 +206,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void aCancelAsNothingIsLeftToBeDoneLeavesNoTransactionOpen() { // C5
+    void aCancelledRepeatOfWriteOnceLeavesNoTransactionOpen() { // C5
         guard.writeOnce(resource, token, "done", connection -> Mono.empty()).block(PATIENCE);
         Connection shared = database.connect();
         R2dbcFencingGuard onShared = R2dbcFencingGuard.create(
@@ -229,10 +228,10 @@ class ConnectionsTest {
     }
 
     @Test
-    void aTransactionThatSomebodyElseHasBegunIsNotCommitted() { // E5
+    void refusesToCommitAForeignTransaction() { // E5
         Connection theirs = database.begin("READ COMMITTED");
         run(theirs, "INSERT INTO log (resource) VALUES ('" + resource + "')").block(PATIENCE);
-        // as a transaction manager's factory, which hands out the connection of the transaction around
+        // Like a transaction manager's factory, this factory returns the connection of the surrounding transaction.
         R2dbcFencingGuard inside = R2dbcFencingGuard.create(
                 onGrant(database.factory(), unused -> Mono.from(unused.close()).thenReturn(withoutClose(theirs))));
 
@@ -258,7 +257,7 @@ class ConnectionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void workThatSwallowsAnErrorIsNotAcknowledgedWhateverTheDriverFetches(boolean compatible) { // E9
+    void failsWorkThatSwallowsAnErrorInEveryFetchMode(boolean compatible) { // E9
         ConnectionFactory fetching = database.factory(
                 Map.of("fetchSize", 2, "compatibilityMode", compatible, "preparedStatementCacheQueries", 0));
         R2dbcFencingGuard onFetching = R2dbcFencingGuard.create(fetching);
@@ -291,11 +290,11 @@ class ConnectionsTest {
     }
 
     @Test
-    void aCancelledCallSaysNothingMore() { // C5
-        Connection only = fill();
+    void aCancelledCallEmitsNoFurtherSignal() { // C5
+        Connection only = exhaustPool();
         Sinks.Empty<Void> end = Sinks.empty();
 
-        // takeUntilOther, as behind the loss of a lease, passes on what its source says while it is being cancelled
+        // takeUntilOther, which ends work at the loss of a lease, forwards signals that arrive during the cancel.
         StepVerifier.create(
                         guard.write(resource, token, connection -> Mono.just(1)).takeUntilOther(end.asMono()))
                 .then(end::tryEmitEmpty)
@@ -323,15 +322,15 @@ class ConnectionsTest {
     }
 
     /** Completes when the call was cancelled, or ended before that. */
-    private static Mono<Void> cancelSometime(Mono<Void> call, int micros) {
+    private static Mono<Void> cancelAfter(Mono<Void> call, int micros) {
         return Mono.create(done -> {
             Disposable running = call.doFinally(signal -> done.success()).subscribe(nothing -> {}, failed -> {});
             Schedulers.parallel().schedule(running::dispose, micros, TimeUnit.MICROSECONDS);
         });
     }
 
-    /** Takes all connections and gives one of them. */
-    private Connection fill() {
+    /** Borrows every connection of the pool, and returns the last. */
+    private Connection exhaustPool() {
         return Objects.requireNonNull(
                 Flux.range(0, 4).concatMap(i -> pool.create()).blockLast(PATIENCE));
     }

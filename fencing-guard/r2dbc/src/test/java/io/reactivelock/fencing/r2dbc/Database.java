@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A schema of its own in a PostgreSQL, with the guard's tables and a ledger that tests write to. */
+/** A separate PostgreSQL schema with the guard's tables, and the tables {@code balance} and {@code log} for tests. */
 public final class Database implements GuardDatabase {
     public static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -102,12 +102,12 @@ public final class Database implements GuardDatabase {
         return factory(host, port, schema);
     }
 
-    /** With options of the driver. */
+    /** Returns a connection factory with these driver options. */
     public ConnectionFactory factory(Map<String, Object> driver) {
         return factory(server.host(), server.port(), driver);
     }
 
-    /** With options of the driver. */
+    /** Returns a connection factory for another address, with these driver options. */
     public ConnectionFactory factory(String host, int port, Map<String, Object> driver) {
         ConnectionFactoryOptions.Builder options = options(host, port, schema);
         driver.forEach((name, value) -> options.option(Option.valueOf(name), value));
@@ -125,7 +125,7 @@ public final class Database implements GuardDatabase {
                 .option(ConnectionFactoryOptions.PORT, port)
                 .option(ConnectionFactoryOptions.CONNECT_TIMEOUT, Duration.ofSeconds(5))
                 .option(Option.valueOf("schema"), searchPath)
-                // else each of some thousand connections asks for types that no test uses
+                // Otherwise each of thousands of connections queries types that no test uses.
                 .option(Option.valueOf("autodetectExtensions"), false)
                 .option(Option.valueOf("applicationName"), schema);
     }
@@ -141,7 +141,7 @@ public final class Database implements GuardDatabase {
                 .build());
     }
 
-    /** Runs SQL on a connection of the test's own. */
+    /** Runs SQL on a connection that the guard does not use. */
     @Override
     public void execute(String sql) {
         Mono.usingWhen(own.create(), connection -> run(connection, sql), Connection::close)
@@ -164,7 +164,7 @@ public final class Database implements GuardDatabase {
         return Objects.requireNonNull(Mono.from(factory().create()).block(PATIENCE));
     }
 
-    /** A connection with a transaction open at an isolation level. */
+    /** Returns a connection with an open transaction at this isolation level. */
     public Connection begin(String isolation) {
         Connection connection = connect();
         run(connection, "BEGIN ISOLATION LEVEL " + isolation).block(PATIENCE);
@@ -189,7 +189,7 @@ public final class Database implements GuardDatabase {
                 .block(PATIENCE);
     }
 
-    /** How many sessions of this schema's tests wait for a lock while they run a statement like this. */
+    /** Waits until this many sessions wait for a lock in a statement that contains this text. */
     @Override
     public void awaitBlocked(String statement, long sessions) {
         await(
@@ -212,7 +212,7 @@ public final class Database implements GuardDatabase {
     public ConnectionFactory sessions(String host, int port, Map<String, String> settings) {
         ConnectionFactory factory = factory(host, port);
         for (Map.Entry<String, String> setting : settings.entrySet()) {
-            factory = new Fixed(factory, setting.getKey(), setting.getValue());
+            factory = new InitializingFactory(factory, setting.getKey(), setting.getValue());
         }
         return factory;
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A server that waits for a synchronous standby which never answers, and a wait that somebody ends. */
+/** Commits that wait for a silent synchronous standby, and calls that reach a standby. */
 public abstract class DurabilityContract extends GuardContract<Database> {
     private static PostgresServer server;
     private static Database waiting;
@@ -38,7 +38,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
     }
 
     @Test
-    void aWaitForAStandbyThatIsCancelledIsUnknown() { // E10
+    void reportsAnInterruptedWaitForAStandbyAsUnknown() { // E10
         List<Function<GuardSubject, Mono<?>>> calls = List.of(
                 it -> it.write(resource, first, this::insert),
                 it -> it.writeOnce(resource, first, "pay", this::insert),
@@ -55,19 +55,19 @@ public abstract class DurabilityContract extends GuardContract<Database> {
 
                 assertFails(commit, Kind.UNKNOWN);
                 if (end.startsWith("pg_cancel")) {
-                    // the connection is whole
+                    // A cancel leaves the connection usable.
                     await(subject.write(resource, first, it -> it.run("SET LOCAL synchronous_commit = local"))
                             .onErrorComplete(StaleTokenException.class));
                 }
             }
         }
-        // committed on this server all the same, each but the repeat of the operation
+        // The primary has committed every call, except the repeated writeOnce.
         assertThat(waiting.number("SELECT count(*) FROM log")).isEqualTo(5);
         assertThat(waiting.highest(resource)).isEqualTo(34);
     }
 
     @Test
-    void aConnectionThatEndsAfterTheWarningIsNotUsedAgain() { // E10, G7
+    void replacesAConnectionThatClosesAfterTheReplicationWarning() { // E10, G7
         GuardSubject local = opened(waiting, Map.of());
         String other = Database.resource();
         await(local.advance(other, first));
@@ -75,7 +75,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
             GuardSubject subject = opened(waiting, proxy.host(), proxy.port(), 1, Map.of("synchronous_commit", "on"));
             Mono<?> commit = start(subject.update(other, first, "DELETE FROM log WHERE op = 'none'"));
             waiting.await(waits("count(*)"), 1);
-            // the end is read well after the words before it
+            // The driver reads the server's warning long before it sees the connection close.
             proxy.drainRepliesSlowly(1024, Duration.ofMillis(500));
             waiting.number("SELECT pg_terminate_backend(pid)::int::bigint FROM (" + waits("pid") + ") AS waiting");
 
@@ -87,7 +87,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
     }
 
     @Test
-    void aWarningOfTheUsersOwnTriggersChangesNothing() { // E10
+    void ignoresWarningsOfTheUsersTriggers() { // E10
         GuardSubject subject = opened(waiting, Map.of());
         String other = Database.resource();
         waiting.execute("CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS"
@@ -103,7 +103,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
     }
 
     @Test
-    void aHotStandbyAnswersNoCall() { // E18
+    void rejectsEveryCallOnAHotStandby() { // E18
         await(opened(waiting, Map.of()).advance(resource, first));
 
         try (PostgresCopy standby = PostgresCopy.standby(server)) {
@@ -113,7 +113,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
                             + resource + "'")))
                     .isEqualTo(33);
 
-            // also for the current holder, who would pass on the primary
+            // The calls fail even with the current token, which the primary would accept.
             allFail(
                     Flux.just(
                             reading.advance(resource, first),
@@ -130,7 +130,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
     }
 
     @Test
-    void aConnectionToAStandbyIsReplaced() { // G10, E18
+    void replacesAConnectionToAStandby() { // G10, E18
         String other = Database.resource();
         await(opened(waiting, Map.of()).advance(other, first));
         List<Function<GuardSubject, Mono<?>>> calls = List.of(
@@ -153,7 +153,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
         }
     }
 
-    private static String waits(String what) {
-        return "SELECT " + what + " FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+    private static String waits(String columns) {
+        return "SELECT " + columns + " FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
     }
 }

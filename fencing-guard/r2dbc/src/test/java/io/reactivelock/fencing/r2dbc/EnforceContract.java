@@ -62,7 +62,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         await(guard.check(open, "item:" + mine, token));
         await(open.run(sql("UPDATE $t SET amount = 1 WHERE sku = '$m'")));
 
-        refused(open, "UPDATE $t SET amount = 1 WHERE sku = '$o'");
+        assertRejectsWrite(open, "UPDATE $t SET amount = 1 WHERE sku = '$o'");
         assertFails(guard.update("item:" + mine, token, sql("DELETE FROM $t")), Kind.PERMANENT);
     }
 
@@ -70,11 +70,11 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
     void needsBothChecksToMoveARow() { // E17
         GuardSession from = admitted(READ_COMMITTED);
         await(guard.check(from, "item:" + mine, token));
-        refused(from, "UPDATE $t SET sku = '$m!' WHERE sku = '$m'");
+        assertRejectsWrite(from, "UPDATE $t SET sku = '$m!' WHERE sku = '$m'");
         GuardSession to = admitted(READ_COMMITTED);
         await(guard.advance("item:" + mine + "!", token));
         await(guard.check(to, "item:" + mine + "!", token));
-        refused(to, "UPDATE $t SET sku = '$m!' WHERE sku = '$m'");
+        assertRejectsWrite(to, "UPDATE $t SET sku = '$m!' WHERE sku = '$m'");
 
         GuardSession both = admitted(READ_COMMITTED);
         await(guard.check(both, Map.of("item:" + mine, token, "item:" + mine + "!", token)));
@@ -91,7 +91,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         await(pooled.run(sql("UPDATE $t SET amount = 1 WHERE sku = '$m'")));
         await(pooled.commit().then(database.admit(pooled)));
 
-        refused(pooled, "UPDATE $t SET amount = 1 WHERE sku = '$m'");
+        assertRejectsWrite(pooled, "UPDATE $t SET amount = 1 WHERE sku = '$m'");
     }
 
     @Test
@@ -106,7 +106,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
     void rejectsARowWithoutAResource() { // E17
         await(owner().enforce(table, "nullif(sku, sku)"));
 
-        refused(connect(guard), "UPDATE $t SET amount = 1 WHERE sku = '$m'");
+        assertRejectsWrite(connect(guard), "UPDATE $t SET amount = 1 WHERE sku = '$m'");
     }
 
     @Test
@@ -142,7 +142,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
                 .then(single.write(
                         "item:" + other, token, it -> it.run(sql("UPDATE $t SET amount = 0 WHERE sku = '$o'")))));
 
-        refused(connect(guard), write);
+        assertRejectsWrite(connect(guard), write);
         assertState(failure(single.write("item:" + mine, token, it -> it.run(sql(write)))), UNFENCED);
         assertFails(single.update("item:" + mine, token, sql(write)), Kind.PERMANENT, "did not pass the guard");
         assertUntouched();
@@ -154,7 +154,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         GuardSubject single = single(database);
         await(single.write("item:" + mine, token, it -> it.run(sql("UPDATE $t SET amount = 0 WHERE sku = '$m'"))));
 
-        refused(single.borrow().blockOptional(PATIENCE).orElseThrow(), write);
+        assertRejectsWrite(single.borrow().blockOptional(PATIENCE).orElseThrow(), write);
         assertUntouched();
     }
 
@@ -165,7 +165,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         assertFails(owner().enforce(table, "'item:' ||"), Kind.PERMANENT);
         assertFails(owner().lift("nowhere"), Kind.PERMANENT);
 
-        refused(connect(guard), "DELETE FROM $t");
+        assertRejectsWrite(connect(guard), "DELETE FROM $t");
         assertThat(await(guard.update("item:" + mine, token, sql("DELETE FROM $t WHERE sku = '$m'"))))
                 .isOne();
     }
@@ -178,7 +178,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
                 .flatMap(each -> owner().enforce(table, expression("item:")))
                 .then());
 
-        refused(connect(guard), "DELETE FROM $t");
+        assertRejectsWrite(connect(guard), "DELETE FROM $t");
     }
 
     @Test
@@ -200,7 +200,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         return text.replace("$t", table).replace("$m", mine).replace("$o", other);
     }
 
-    void refused(GuardSession session, String write) {
+    void assertRejectsWrite(GuardSession session, String write) {
         Throwable error = failure(session.run(sql(write)));
         assertThat(guard.sqlState(error)).describedAs(String.valueOf(error)).isEqualTo(UNFENCED);
         assertThat(error).hasMessageContaining("did not pass the guard");
@@ -239,7 +239,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
 
             assertFails(opened(database, Map.of("role", table)).lift(table), Kind.PERMANENT);
 
-            refused(connect(guard), "DELETE FROM $t");
+            assertRejectsWrite(connect(guard), "DELETE FROM $t");
             database.execute(sql("DROP OWNED BY $t; DROP ROLE $t"));
         }
 
@@ -253,24 +253,24 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
                     "COPY $t FROM PROGRAM 'echo new,1' (FORMAT csv)",
                     "WITH written AS (UPDATE $t SET amount = 1 RETURNING sku) SELECT FROM written",
                 })
-        void aWriteFromAnywhereIsRefused(String write) { // E17
+        void rejectsEveryKindOfUnguardedWrite(String write) { // E17
             if (write.startsWith("MERGE")
                     && database.number("SELECT current_setting('server_version_num')::bigint") < 150_000) {
                 String reason = "Skipped: PostgreSQL 15 is the first with MERGE";
                 System.out.println(reason);
                 Assumptions.abort(reason);
             }
-            refused(connect(guard), write);
+            assertRejectsWrite(connect(guard), write);
             assertUntouched();
         }
 
         @Test
-        void aSavepointThatIsRolledBackTakesNoCheckWithItAndLeavesNone() { // E6, E17
+        void aRollbackToASavepointNeitherAddsNorRemovesACheck() { // E6, E17
             GuardSession open = begin(READ_COMMITTED);
             await(open.run("SAVEPOINT before"));
             failure(guard.check(open, "item:" + mine, token));
             await(open.run("ROLLBACK TO SAVEPOINT before"));
-            refused(open, "UPDATE $t SET amount = 1 WHERE sku = '$m'");
+            assertRejectsWrite(open, "UPDATE $t SET amount = 1 WHERE sku = '$m'");
 
             GuardSession checked = begin(READ_COMMITTED);
             await(guard.check(checked, "item:" + mine, token));
@@ -287,7 +287,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
             GuardSession open = begin(READ_COMMITTED);
             await(open.run("SELECT set_config('fencing_guard.passed', pg_current_xact_id()::text, false)"));
 
-            refused(open, "UPDATE $t SET amount = 1 WHERE sku = '$m'");
+            assertRejectsWrite(open, "UPDATE $t SET amount = 1 WHERE sku = '$m'");
         }
 
         @ParameterizedTest
@@ -302,16 +302,16 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
                     "ALTER TABLE $t RENAME TO $t_new",
                     "ALTER TABLE $t SET SCHEMA public",
                 })
-        void afterAnyChangeOfTheTableAWarmSessionIsRefusedOrRight(String ddl) { // E17
+        void aSessionWithCachedPlansCannotWriteUncheckedRowsAfterDdl(String ddl) { // E17
             database.execute(sql("ALTER TABLE $t ADD COLUMN later text"));
             GuardSession warm = connect(guard);
-            // a session keeps a plan after some calls
+            // A session caches its plan after several calls.
             for (int i = 0; i < 8; i++) {
                 await(writeIn(warm, "UPDATE $t SET later = '$o' WHERE sku = '$m'"));
             }
             database.execute(sql(ddl));
 
-            // the row of the other one is among them, and was not checked
+            // The update includes the row of the other resource, which this transaction has not checked.
             await(warm.begin());
             await(guard.check(warm, "item:" + mine, token));
             failure(warm.run(
@@ -321,7 +321,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @Test
-        void aColumnThatTakesTheNameOfAnotherIsReadInAWarmSession() { // E17
+        void aSessionWithCachedPlansReadsTheRenamedColumn() { // E17
             database.execute(sql("ALTER TABLE $t DROP CONSTRAINT $t_pkey"));
             database.execute(sql("ALTER TABLE $t ADD COLUMN later text"));
             await(guard.advance("item:" + other, token));
@@ -340,7 +340,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @Test
-        void aChangeOfTypeDoesNotStopAWarmSession() { // E17
+        void aSessionWithCachedPlansWritesAfterAChangeOfColumnType() { // E17
             GuardSession warm = connect(guard);
             for (int i = 0; i < 8; i++) {
                 await(writeIn(warm, "UPDATE $t SET amount = 2 WHERE sku = '$m'"));
@@ -353,12 +353,12 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
 
         @ParameterizedTest
         @ValueSource(strings = {"path", "date", "money", "Mixed \"Case\"", "a$b"})
-        void aTableMayBeCalledAnything(String name) { // E17
+        void enforcesATableWithAnUnusualName(String name) { // E17
             String quoted = '"' + name.replace("\"", "\"\"") + '"';
             database.execute("CREATE TABLE " + quoted + " (sku text)");
             await(guard.enforce(database.schema() + "." + quoted, expression("item:")));
 
-            refused(connect(guard), "INSERT INTO " + database.schema() + "." + quoted + " VALUES ('$m')");
+            assertRejectsWrite(connect(guard), "INSERT INTO " + database.schema() + "." + quoted + " VALUES ('$m')");
             assertThat(await(guard.update(
                             "item:" + mine,
                             token,
@@ -368,8 +368,8 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @Test
-        void tenThousandRowsCostTenThousandTimesOne() { // E17
-            // a second here; a minute and more where each row looks at all before it
+        void writesTenThousandRowsWithoutATimeout() { // E17 ¶ A linear trigger takes about a second, a quadratic
+            // trigger more than a minute.
             await(guard.write(
                     "item:" + mine,
                     token,
@@ -383,15 +383,15 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @Test
-        void rowsThatACascadeReachesAreRefused() { // E17
+        void rejectsAnUnguardedCascadeFromAParentTable() { // E17
             database.execute(sql("CREATE TABLE parent_$t (sku text PRIMARY KEY)"));
             database.execute(sql("INSERT INTO parent_$t VALUES ('$m'), ('$o')"));
             database.execute(sql(
                     "ALTER TABLE $t ADD FOREIGN KEY (sku) REFERENCES parent_$t ON DELETE CASCADE ON UPDATE CASCADE"));
 
-            refused(connect(guard), "DELETE FROM parent_$t");
-            refused(connect(guard), "UPDATE parent_$t SET sku = sku || '!'");
-            refused(connect(guard), "TRUNCATE parent_$t CASCADE");
+            assertRejectsWrite(connect(guard), "DELETE FROM parent_$t");
+            assertRejectsWrite(connect(guard), "UPDATE parent_$t SET sku = sku || '!'");
+            assertRejectsWrite(connect(guard), "TRUNCATE parent_$t CASCADE");
             assertUntouched();
             await(guard.write("item:" + mine, token, it -> it.run(sql("DELETE FROM parent_$t WHERE sku = '$m'"))));
             assertThat(database.number(sql("SELECT count(*) FROM $t"))).isEqualTo(1);
@@ -399,23 +399,23 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @Test
-        void partitionsAreCoveredByWhateverNameTheyAreWritten() { // E17
+        void enforcesWritesToThePartitionedTableAndToItsPartitions() { // E17
             database.execute(sql("CREATE TABLE $t_whole (id int, sku text) PARTITION BY RANGE (id)"));
-            // of another physical layout, as after a migration
+            // This partition has another physical layout, as after a migration.
             database.execute(sql("CREATE TABLE $t_low (gone int, sku text, id int)"));
             database.execute(sql("ALTER TABLE $t_low DROP COLUMN gone"));
             database.execute(sql("ALTER TABLE $t_whole ATTACH PARTITION $t_low FOR VALUES FROM (0) TO (10)"));
             await(guard.enforce(table + "_whole", expression("item:")));
             database.execute(sql("CREATE TABLE $t_high PARTITION OF $t_whole FOR VALUES FROM (10) TO (20)"));
 
-            refused(connect(guard), "INSERT INTO $t_whole VALUES (1, '$m')");
-            refused(connect(guard), "INSERT INTO $t_low (id, sku) VALUES (1, '$m')");
-            refused(connect(guard), "INSERT INTO $t_high (id, sku) VALUES (11, '$m')");
-            refused(connect(guard), "TRUNCATE $t_whole");
-            refused(connect(guard), "TRUNCATE $t_low");
+            assertRejectsWrite(connect(guard), "INSERT INTO $t_whole VALUES (1, '$m')");
+            assertRejectsWrite(connect(guard), "INSERT INTO $t_low (id, sku) VALUES (1, '$m')");
+            assertRejectsWrite(connect(guard), "INSERT INTO $t_high (id, sku) VALUES (11, '$m')");
+            assertRejectsWrite(connect(guard), "TRUNCATE $t_whole");
+            assertRejectsWrite(connect(guard), "TRUNCATE $t_low");
             await(guard.enforce(table + "_whole", expression("item:")));
-            refused(connect(guard), "TRUNCATE $t_high");
-            // to another partition
+            assertRejectsWrite(connect(guard), "TRUNCATE $t_high");
+            // The update moves the row to another partition.
             await(guard.write(
                     "item:" + mine,
                     token,
@@ -427,32 +427,32 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @Test
-        void isRepeatableAndDoesNotLockATableThatIsEnforced() { // E17
+        void aRepeatedEnforceDoesNotLockTheTable() { // E17
             GuardSession reading = begin(READ_COMMITTED);
             await(reading.number(sql("SELECT count(*) FROM $t")));
             GuardSubject hasty = guard.with(SHORT_WAIT);
 
-            // with a lock of the table they would wait for the reader
+            // A call that locked the table would wait for the reader.
             await(Flux.range(0, 4)
                     .flatMap(i -> guard.enforce(table, expression("item:")))
                     .then());
 
             assertFails(hasty.lift(table), Kind.TRANSIENT);
             await(reading.rollback());
-            refused(connect(guard), "DELETE FROM $t");
+            assertRejectsWrite(connect(guard), "DELETE FROM $t");
         }
 
         @Test
-        void aTriggerThatWasDisabledIsPutBack() { // E17
+        void enablesADisabledTriggerAgain() { // E17
             database.execute(sql("ALTER TABLE $t DISABLE TRIGGER fencing_guard_delete"));
             await(guard.enforce(table, expression("item:")));
 
-            refused(connect(guard), "DELETE FROM $t");
+            assertRejectsWrite(connect(guard), "DELETE FROM $t");
         }
 
         @ParameterizedTest
         @ValueSource(strings = {"DISABLE TRIGGER", "ENABLE REPLICA TRIGGER"})
-        void aTriggerThatIsSwitchedOffIsFoundWhereverItIs(String off) { // E17
+        void enablesDisabledTriggersOnTablesAndPartitions(String off) { // E17
             database.execute(sql("ALTER TABLE $t " + off + " fencing_guard_update"));
             database.execute(sql("CREATE TABLE $t_whole (id int, sku text) PARTITION BY RANGE (id)"));
             database.execute(sql("CREATE TABLE $t_low PARTITION OF $t_whole FOR VALUES FROM (0) TO (10)"));
@@ -462,13 +462,13 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
             await(guard.enforce(table, expression("item:")));
             await(guard.enforce(table + "_whole", expression("item:")));
 
-            refused(connect(guard), "UPDATE $t SET amount = 1");
-            refused(connect(guard), "INSERT INTO $t_low (id, sku) VALUES (1, '$m')");
+            assertRejectsWrite(connect(guard), "UPDATE $t SET amount = 1");
+            assertRejectsWrite(connect(guard), "INSERT INTO $t_low (id, sku) VALUES (1, '$m')");
             database.execute(sql("DROP TABLE $t_whole CASCADE"));
         }
 
         @Test
-        void aMigrationThatLiftsOneTableHoldsUpNoOther() { // E13, E17
+        void anOpenLiftOfOneTableBlocksNoOtherTable() { // E13, E17
             database.execute(sql("CREATE TABLE $t_other (sku text)"));
             await(guard.enforce(table + "_other", expression("item:")));
             GuardSession migration = begin(READ_COMMITTED);
@@ -512,7 +512,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
             assertFails(limited.enforce(table, expression("other:")), Kind.PERMANENT, "TRIGGER right");
             assertFails(limited.lift(table), Kind.PERMANENT, "TRIGGER right");
 
-            refused(connect(guard), "DELETE FROM $t");
+            assertRejectsWrite(connect(guard), "DELETE FROM $t");
         }
 
         @Test
@@ -557,7 +557,9 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
             assertThat(own.root().execute(TRIGGERS)).isEqualTo(triggers);
         }
 
-        /** Returns root's guard, after the change to the user who has enforced the table {@code stock}. */
+        /**
+         * Enforces the table {@code stock} as a new user, applies the change to that user, and returns root's guard.
+         */
         private GuardSubject enforcedByAnotherUser(MySqlGuardDatabase own, String change, String... rows) {
             GuardSubject next = opened(own.owner(), Map.of());
             await(next.createSchema().then(next.advance("a", token)));

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The fence after the server that kept it is gone: on the standby that took over, and on a restored backup. */
+/** The fence after the loss of the primary: on a promoted standby, and on a restored backup. */
 public abstract class FailoverContract extends GuardContract<Database> {
-    // by the role, for a server that is told later by its configuration may let a commit pass before all its processes
-    // know
+    // The standby is named at the start, and {@link #synchronous} changes only the role. After a reload of the
+    // configuration, a commit could pass before every server process knows the new setting.
     private final PostgresServer primary =
             PostgresServer.start(Map.of("synchronous_standby_names", "standby", "synchronous_commit", "local"));
 
@@ -41,11 +41,11 @@ public abstract class FailoverContract extends GuardContract<Database> {
     }
 
     @Test
-    void aSynchronousStandbyThatTookOverKeepsTheFence() { // E11
+    void aPromotedSynchronousStandbyKeepsTheFence() { // E11
         try (PostgresCopy standby = following()) {
             synchronous();
             await(guard.advance(resource, second));
-            // what is not confirmed is told so
+            // An advance that the standby does not confirm has an unknown outcome.
             proxy.swallowReplies();
             assertFails(guard.advance(resource, token(35)), Kind.UNKNOWN);
 
@@ -58,7 +58,8 @@ public abstract class FailoverContract extends GuardContract<Database> {
     }
 
     @Test
-    void anAsynchronousStandbyMayLoseIt() { // E11: the control, and what the documentation warns of
+    void aPromotedAsynchronousStandbyCanLoseTheFence() { // E11: the control for the test above. The manual warns of
+        // this loss.
         try (PostgresCopy standby = following()) {
             proxy.swallowReplies();
             await(guard.advance(resource, second));
@@ -73,10 +74,10 @@ public abstract class FailoverContract extends GuardContract<Database> {
     void aRestoredBackupRefusesOldTokensOnceItsFenceIsRaised() { // E12
         String unknown = resource();
         try (PostgresCopy restored = PostgresCopy.restored(primary)) {
-            // what the world saw after the backup
+            // The backup lacks these advances.
             await(guard.advance(resource, second).then(guard.advance(unknown, second)));
             GuardSubject after = guardOf(restored);
-            // the control: whoever was fenced off passes again
+            // The control: before the raise, the restored server accepts the stale token.
             await(after.write(resource, first, this::insert));
 
             await(borrowing(after, admin -> admin.run("SELECT fencing_guard_raise(1000)")));
@@ -99,7 +100,7 @@ public abstract class FailoverContract extends GuardContract<Database> {
         connect(); // the setting holds for new sessions
     }
 
-    /** Cut off from each other, so that what has not come yet never will. */
+    /** Disconnects the standby from the primary, so that no further change reaches it, and promotes it. */
     private GuardSubject failOverTo(PostgresCopy standby) {
         proxy.close();
         standby.promote();

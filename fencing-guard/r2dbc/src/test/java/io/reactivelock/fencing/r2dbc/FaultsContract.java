@@ -85,7 +85,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
     @Test
     void reportsALostReplyToFenceOffAsUnknown() { // O4
         guard = behind(proxy, 1);
-        // some drivers prepare a statement in a round trip of its own, the first time
+        // Some drivers need an extra round trip to prepare a statement at its first use.
         await(guard.fenceOff(resource, 1));
         proxy.swallowReplies();
 
@@ -142,7 +142,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
                             connection -> insert(connection)
                                     .then(connection.number(database.sessionId()))
                                     .flatMap(id -> blocking(() -> database.kill(id)))))
-                    // unknown, or known to be closed before the commit was sent
+                    // The outcome is unknown, unless the driver saw the connection close before the commit.
                     .expectErrorSatisfies(e -> assertThat(e)
                             .isInstanceOfSatisfying(
                                     FencingGuardException.class,
@@ -242,7 +242,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         @Test
         void aWriteSendsItsBeginAndItsCheckTogether() { // E5
             guard = behind(proxy, 1);
-            // some drivers prepare a statement in a round trip of its own, the first time
+            // Some drivers need an extra round trip to prepare a statement at its first use.
             await(guard.write(resource, first, connection -> insert(connection, "before")));
             proxy.holdReplies();
 
@@ -254,19 +254,19 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
                     1);
             proxy.releaseReplies();
 
-            // then the statement, and the commit: three round trips
+            // The statement and the commit follow, for three round trips in all.
             await(write);
             assertThat(written()).isEqualTo(2);
         }
 
         @Test
-        void aConnectionThatTheServerEndsIsNotUsedAgain() { // E14, G7
+        void replacesAConnectionThatTheServerTerminates() { // E14, G7
             guard = behind(proxy, 1);
             GuardSession holding = begin(direct, READ_COMMITTED);
             await(direct.check(holding, resource, first));
             Mono<Void> advance = start(guard.advance(resource, second));
             database.awaitBlocked("fencing_guard_advance", 1);
-            // the end is read well after the words before it
+            // The driver reads the server's error long before it sees the connection close.
             proxy.drainRepliesSlowly(1024, Duration.ofMillis(500));
             database.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
                     + " AND application_name = '" + database.schema() + "'");
@@ -278,18 +278,18 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         }
 
         @Test
-        void aServerThatIsKilledComesBackWithTheFenceThatWasCommitted() { // E14
+        void keepsTheCommittedFenceAfterAServerCrash() { // E14
             try (PostgresServer own = PostgresServer.start(Map.of("fsync", "on"))) {
-                Database mortal = Database.create(own);
-                GuardSubject onMortal = opened(mortal, Map.of());
-                await(onMortal.advance(resource, first));
-                await(onMortal.advance(resource, Database.token(34)));
+                Database crashing = Database.create(own);
+                GuardSubject onCrashing = opened(crashing, Map.of());
+                await(onCrashing.advance(resource, first));
+                await(onCrashing.advance(resource, Database.token(34)));
                 FencingToken last = Database.token(35);
-                await(onMortal.advance(resource, last));
+                await(onCrashing.advance(resource, last));
 
-                // when one of its processes is killed, the server starts over from its log
+                // When one of its processes is killed, PostgreSQL restarts and recovers from its log.
                 assertFails(
-                        onMortal.write(
+                        onCrashing.write(
                                 resource,
                                 last,
                                 connection -> insert(connection)
@@ -299,20 +299,21 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
                                                 .destroyForcibly())),
                         Kind.UNKNOWN);
 
-                assertThat(failure(onMortal.advance(resource, Database.token(34))
+                assertThat(failure(onCrashing
+                                .advance(resource, Database.token(34))
                                 .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(20))
                                         .filter(e ->
                                                 e instanceof FencingGuardException failed && failed.isTransient()))))
                         .isInstanceOfSatisfying(
                                 StaleTokenException.class,
                                 stale -> assertThat(stale.highest()).isEqualTo(35));
-                assertThat(mortal.number(countWritten())).isZero();
-                await(onMortal.write(resource, last, this::insert));
+                assertThat(crashing.number(countWritten())).isZero();
+                await(onCrashing.write(resource, last, this::insert));
             }
         }
 
         @Test
-        void anEmptiedTableRefusesEverybodyUntilTheyAdvance() { // E8
+        void rejectsWritesAfterTheFenceTableIsEmptied() { // E8
             Database other = Database.create(database.server());
             GuardSubject onOther = opened(other, Map.of());
             await(onOther.advance(resource, first));
@@ -331,11 +332,11 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         }
 
         @Test
-        void aReadOnlyServerAnswersNothing() { // E18
+        void rejectsEveryCallOnAReadOnlyServer() { // E18
             GuardSubject readOnly = opened(database, Map.of("default_transaction_read_only", "on"));
             GuardSession open = begin(readOnly, READ_COMMITTED);
 
-            // also to the holder of the highest token, who would pass on the primary
+            // The calls fail even with the highest token, which the primary would accept.
             allFail(
                     Flux.just(
                             readOnly.advance(resource, first),
@@ -351,7 +352,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         }
 
         @Test
-        void aTransactionThatTheWorkMakesReadOnlyIsNoFailover() { // G10
+        void keepsTheConnectionWhenTheWorkMakesItsTransactionReadOnly() { // G10
             GuardSubject single = behind(proxy, 1);
 
             assertState(

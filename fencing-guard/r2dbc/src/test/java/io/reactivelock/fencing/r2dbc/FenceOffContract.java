@@ -157,7 +157,7 @@ public abstract class FenceOffContract<D extends GuardDatabase> extends GuardCon
             assertThat(await(guard.highestToken(resource))).isEqualTo(successor);
         }
 
-        /** Sends the text that psql makes of its variables: each is a quoted literal without a type. */
+        /** Sends the SQL as psql does, with each variable as a quoted literal without a type. */
         @Test
         void aScriptWritesToAnEnforcedTableUntilItIsFencedOff() {
             database.execute("CREATE TABLE report (name text)");

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
-/** What becomes of the rows of the fence when somebody writes, deletes or raises them. A schema for each test: it concerns all rows. */
+/** Direct updates, deletions and raises of fence rows. Each test has its own schema, because it changes all rows. */
 public abstract class FenceRowsContract extends GuardContract<Database> {
     protected FenceRowsContract(GuardPair<Database> pair) {
         super(new GuardPair<>(Database.create(pair.database().server()), pair.driver()));
@@ -47,23 +47,23 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
                         + " ON CONFLICT (resource) DO UPDATE SET token = excluded.token",
                 "TRUNCATE fencing_guard"
             })
-    void theFenceOnlyRisesWhoeverWritesIt(String sql) { // E19
-        refused(sql);
+    void rejectsSqlThatLowersOrReplacesAFence(String sql) { // E19
+        assertRejectsSql(sql);
 
         assertThat(database.highest("order:1")).isEqualTo(34);
     }
 
     @Test
-    void aRowThatIsDeletedLeavesItsTokenBehind() { // E19
+    void aDeletedFenceRaisesTheFloorToItsToken() { // E19
         await(guard.advance("order:2", token(7)));
         database.execute("DELETE FROM fencing_guard WHERE resource IN ('order:1', 'order:2')");
 
-        // who was fenced off stays so, by every way in
+        // Every call still rejects the old tokens.
         assertStale(guard.advance("order:1", first), 34);
         assertStale(guard.advance("order:1", second), 34);
         assertFails(guard.write("order:1", first, connection -> Mono.empty()), Kind.PERMANENT);
         assertFails(guard.update("order:1", first, "DELETE FROM log"), Kind.PERMANENT);
-        refused("DELETE FROM fencing_guard");
+        assertRejectsSql("DELETE FROM fencing_guard");
         await(guard.advance("order:1", token(35)));
         database.execute("DELETE FROM fencing_guard WHERE resource = 'order:1'");
         assertStale(guard.advance("order:3", token(35)), 35);
@@ -71,7 +71,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
 
     @ParameterizedTest
     @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
-    void anAdvanceThatMeetsADeletionDoesNotSlipThrough(String isolation) { // E19
+    void rejectsAStaleAdvanceThatRacesWithADeletion(String isolation) { // E19
         GuardSubject strict = at(isolation);
         Connection deleting = database.begin(READ_COMMITTED);
         await(Database.run(deleting, "DELETE FROM fencing_guard WHERE resource = 'order:1'"));
@@ -88,7 +88,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
     }
 
     @Test
-    void aRaisedFenceRefusesEverybodyWhoHoldsAToken() { // E12
+    void aRaiseRejectsEveryTokenUpToItsValue() { // E12
         database.execute("SELECT fencing_guard_raise(1000)");
 
         assertStale(guard.advance("order:1", second), 1000);
@@ -117,7 +117,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
 
     @ParameterizedTest
     @ValueSource(strings = {"REPEATABLE READ", "SERIALIZABLE"})
-    void aRaiseThatWouldMissThemIsRefused(String isolation) { // E12
+    void rejectsARaiseAboveReadCommitted(String isolation) { // E12
         Connection old = database.begin(isolation);
 
         assertThat(failure(Database.run(old, "SELECT fencing_guard_raise(1000)")))
@@ -141,7 +141,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
 
     @ParameterizedTest
     @ValueSource(strings = {"'', 50", "'order:7', 3"})
-    void anAbsurdTokenDoesNotShutOutTheResourcesToCome(String lower) { // E19
+    void aHugeTokenDoesNotLockOutNewResources(String lower) { // E19
         await(guard.advance("order:7", token(PostgresFence.MAX_TOKEN)));
         database.execute(
                 "UPDATE fencing_guard SET advanced_at = now() - interval '1 year' WHERE resource <> 'order:2'");
@@ -149,21 +149,21 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
 
         assertThat(database.number("SELECT fencing_guard_clean('30 days')")).isEqualTo(1);
 
-        // what was cleaned is below what is in use, and the absurd one is still there
+        // The clean-up deletes only fences below the tokens in use, so the huge token stays out of the floor.
         assertThat(database.highest("order:1")).isZero();
         await(guard.advance("order:3", token(41)));
-        // and where somebody deletes it by hand, the owner has a way back
+        // After a manual deletion of the huge token, the owner can lower the floor again.
         if (lower.startsWith("''")) {
             database.execute("DELETE FROM fencing_guard WHERE resource = 'order:7'");
             assertStale(guard.advance("order:4", token(42)), PostgresFence.MAX_TOKEN);
         }
         database.execute("SELECT fencing_guard_lower(" + lower + ")");
         await(guard.advance("order:7", token(51)));
-        refused("UPDATE fencing_guard SET token = 1");
+        assertRejectsSql("UPDATE fencing_guard SET token = 1");
     }
 
     @Test
-    void aTokenBeyondTheCeilingPassesNowhere() { // E19
+    void everyFunctionRejectsATokenAboveTheMaximum() { // E19
         String call = "('order:9', " + Long.MAX_VALUE + ", '" + first.holder() + "', 5000";
         for (String sql : List.of(
                 "SELECT fencing_guard_advance" + call + ")",
@@ -176,19 +176,19 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void dataThatIsRestoredInAnyOrderHasItsFence(boolean reversed) { // E12, E19
+    void keepsFencesThatAreRestoredInAnyOrder(boolean reversed) { // E12, E19
         await(guard.advance("order:2", token(90)));
         database.execute("DELETE FROM fencing_guard WHERE resource = 'order:2'");
         await(guard.advance("order:3", token(91)));
         Database restored = Database.create(database.server());
-        // as pg_dump --data-only sends it: one row after the other, and an empty search_path
+        // Restores as pg_dump --data-only does: row by row, with an empty search_path.
         restored.execute("INSERT INTO fencing_guard VALUES ('order:0', 1, '" + first.holder() + "')");
         restored.execute("SET search_path = ''; INSERT INTO " + restored.schema() + ".fencing_guard SELECT * FROM "
                 + database.schema() + ".fencing_guard ORDER BY resource" + (reversed ? " DESC" : "")
                 + "; SET search_path = " + restored.schema());
         GuardSubject there = single(restored);
 
-        // what was below the floor may have been raised to it, which fences off more, and never less
+        // The restore may raise a fence to the floor. That rejects more tokens, never fewer.
         assertStale(there.advance("order:1", first), restored.highest("order:1"));
         assertStale(there.advance("order:2", token(90)), 90);
         assertStale(there.advance("order:new", token(90)), 90);
@@ -197,7 +197,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
     }
 
     @Test
-    void dataThatIsRestoredWithTriggersOffHasItsFence() { // E12, E19
+    void keepsFencesThatAreRestoredWithTriggersOff() { // E12, E19
         await(guard.advance("order:2", token(90)));
         database.execute("DELETE FROM fencing_guard WHERE resource = 'order:2'");
         Database restored = Database.create(database.server());
@@ -212,7 +212,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
     }
 
     @Test
-    void aLockFindsItsWayAboveARaisedFence() { // E12, D4
+    void withLockGetsATokenAboveARaisedFence() { // E12, D4
         LockClient locks = LockClient.create(InMemoryLockBackend.create());
         database.execute("SELECT fencing_guard_raise(" + (Long.MAX_VALUE / 4) + ")");
 
@@ -224,7 +224,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
     }
 
     @Test
-    void aTableOfAnEarlierVersionIsBroughtUpToDate() { // E17, E19
+    void upgradesTheTableOfAnEarlierVersion() { // E17, E19
         Database old = empty();
         old.execute("CREATE TABLE fencing_guard (resource text COLLATE \"C\" PRIMARY KEY, token bigint NOT NULL,"
                 + " holder text NOT NULL, advanced_at timestamptz NOT NULL DEFAULT now())");
@@ -241,7 +241,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
         old.execute("DROP SCHEMA " + old.schema() + " CASCADE");
     }
 
-    private void refused(String sql) {
+    private void assertRejectsSql(String sql) {
         Throwable error = failure(Mono.usingWhen(
                 database.factory().create(), connection -> Database.run(connection, sql), Connection::close));
         assertThat(((R2dbcException) error).getSqlState()).isEqualTo("FG006");

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A fence within the condition of a statement is safe under any plan that looks at it once, before the first row: then the fence is
- * locked before rows of the user's, and nothing is written where it is not.
+ * The query plans of fenced statements. A fence in the condition is safe if the plan evaluates it once, before the
+ * first row. The statement then locks the fence before the user's rows, and writes nothing without that lock.
  */
 class FencedPlanTest {
     private static final PostgresFence FENCE = PostgresFence.create(FencingGuardOptions.defaults());
@@ -69,7 +69,7 @@ class FencedPlanTest {
                 "UPDATE stock SET units = 1 WHERE sku = $1 AND part = 1",
                 "UPDATE stock SET part = 1 WHERE sku = $1 AND part = 0",
             })
-    void theFenceIsLookedAtOnceBeforeTheFirstRow(String sql) throws SQLException { // E1, E15
+    void evaluatesTheFenceOnceBeforeTheFirstRow(String sql) throws SQLException { // E1, E15
         String fenced = FENCE.update("order:1", TOKEN, sql).sql();
         int parameters = FENCE.update("order:1", TOKEN, sql).first();
         try (Statement statement = connection.createStatement()) {
@@ -79,7 +79,7 @@ class FencedPlanTest {
                 String plan = explain(statement, parameters == 0 ? "" : "'a', ");
 
                 assertThat(plan).contains("One-Time Filter: COALESCE").contains("LockRows");
-                // above every look at a row of the user's
+                // The filter is above every scan of the user's tables.
                 assertThat(plan.indexOf("One-Time Filter: COALESCE"))
                         .isLessThan(firstOf(plan, "Scan on balance", "Scan on log", "Scan on stock", "Scan using"));
             }
@@ -88,7 +88,7 @@ class FencedPlanTest {
 
     private static int firstOf(String plan, String... scans) {
         int first = plan.length();
-        // the fence's own scan is in a plan of its own, before
+        // The scan of the fence is in a separate plan, before the filter.
         int after = plan.indexOf("One-Time Filter: COALESCE");
         for (String scan : scans) {
             int found = plan.indexOf(scan, after);

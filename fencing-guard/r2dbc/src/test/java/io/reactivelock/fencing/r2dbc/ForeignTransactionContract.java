@@ -33,7 +33,7 @@ public abstract class ForeignTransactionContract<D extends GuardDatabase> extend
         await(single.advance(resource, first));
     }
 
-    /** A forgotten BEGIN, and how far it has come when the guard gets the connection. */
+    /** The state of a forgotten BEGIN when the guard borrows the connection. */
     enum Begin {
         ANSWERED,
         ON_ITS_WAY,

@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Locks whose one counter can be set back, as by a failover that lost writes, and whose leases never end by themselves. */
+/**
+ * A lock backend with one token counter, which a test can set back like a failover that loses writes. Leases never
+ * expire.
+ */
 final class ForgetfulBackend implements LockBackend {
     final AtomicLong counter = new AtomicLong();
     final AtomicInteger grants = new AtomicInteger();

@@ -89,7 +89,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
         return subject;
     }
 
-    /** Returns a guard with one connection, so that each call gets the session of the last. */
+    /** Returns a guard with one connection, so that all calls use the same session. */
     protected final GuardSubject single(D other) {
         return opened(other, other.host(), other.port(), 1, Map.of());
     }
@@ -99,7 +99,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
         return (D) database.empty();
     }
 
-    /** Returns a guard whose user may create triggers. */
+    /** Returns a guard with the right to create triggers. */
     @SuppressWarnings("unchecked") // each database returns its own type
     final GuardSubject owner() {
         return database.owner() == database ? guard : opened((D) database.owner(), Map.of());
@@ -142,7 +142,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
         return session;
     }
 
-    /** Starts a call whose work has inserted a row, and stays open until the sink ends. */
+    /** Starts a call, and waits until its work has inserted a row. The work stays open until the sink ends. */
     final Mono<String> open(Function<Function<GuardSession, Mono<String>>, Mono<String>> call, Sinks.Empty<Void> end) {
         Sinks.Empty<Void> inserted = Sinks.empty();
         Mono<String> result = start(call.apply(session -> insert(session)
@@ -168,7 +168,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
         return session.run("INSERT INTO log (resource) VALUES ('" + resource + "')");
     }
 
-    /** Inserts a row that a second insert with the same name collides with. */
+    /** Inserts a row with a unique key, so that a second insert of the same operation fails. */
     final Mono<Void> insert(GuardSession session, String op) {
         return session.run("INSERT INTO log (resource, token, op) VALUES ('" + resource + "', 33, '" + op + "')");
     }
@@ -196,7 +196,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
         return Mono.<Void>fromRunnable(step).subscribeOn(Schedulers.boundedElastic());
     }
 
-    /** Passes one round trip after the other until a call has had its effect, and holds back the reply to that one. */
+    /** Forwards one round trip at a time until the call has taken effect, and withholds the last reply. */
     final void withholdLastReply(TcpProxy proxy, Runnable start, BooleanSupplier hasEffect) {
         Runnable next = start;
         do {
@@ -223,13 +223,13 @@ public abstract class GuardContract<D extends GuardDatabase> {
     static Throwable failure(Mono<?> call) {
         Signal<?> signal = call.materialize().blockOptional(PATIENCE).orElseThrow();
         assertThat(signal.isOnError())
-                .describedAs("an error, but was %s", signal)
+                .describedAs("expected an error, but got %s", signal)
                 .isTrue();
         return Objects.requireNonNull(signal.getThrowable());
     }
 
-    static void allFail(Flux<? extends Mono<?>> calls, Consumer<Throwable> like) {
-        calls.toIterable().forEach(call -> like.accept(failure(call)));
+    static void allFail(Flux<? extends Mono<?>> calls, Consumer<Throwable> assertion) {
+        calls.toIterable().forEach(call -> assertion.accept(failure(call)));
     }
 
     protected static void assertFails(Mono<?> call, Kind kind, String... message) {

@@ -27,7 +27,7 @@ public interface GuardDatabase {
     /** Returns a new database without tables on the same server. */
     GuardDatabase empty();
 
-    /** Returns the same database for a user who may create triggers. */
+    /** Returns the same database for a user with the right to create triggers. */
     GuardDatabase owner();
 
     void execute(String sql);

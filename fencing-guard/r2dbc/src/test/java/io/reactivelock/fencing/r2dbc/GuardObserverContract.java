@@ -104,9 +104,9 @@ public abstract class GuardObserverContract<D extends GuardDatabase> extends Gua
 
     @Test
     void ignoresErrorsOfTheObserver() {
-        GuardSubject rude = guard.with(FencingGuardOptions.defaults().observer(new FencingGuardObserver() {
+        GuardSubject throwing = guard.with(FencingGuardOptions.defaults().observer(new FencingGuardObserver() {
             @Override
-            public void advanced(String what, FencingToken token, Duration took) {
+            public void advanced(String advancedResource, FencingToken token, Duration took) {
                 throw new IllegalStateException("on purpose");
             }
 
@@ -116,8 +116,8 @@ public abstract class GuardObserverContract<D extends GuardDatabase> extends Gua
             }
         }));
 
-        await(rude.advance(resource, second));
-        stale(failure(rude.advance(resource, first)));
+        await(throwing.advance(resource, second));
+        stale(failure(throwing.advance(resource, first)));
     }
 
     @Test
@@ -134,8 +134,8 @@ public abstract class GuardObserverContract<D extends GuardDatabase> extends Gua
 
     private final class Recorder implements FencingGuardObserver {
         @Override
-        public void advanced(String what, FencingToken token, Duration took) {
-            assertThat(what).isEqualTo(resource);
+        public void advanced(String advancedResource, FencingToken token, Duration took) {
+            assertThat(advancedResource).isEqualTo(resource);
             assertThat(took).isPositive();
             events.add("advanced " + token.value());
         }

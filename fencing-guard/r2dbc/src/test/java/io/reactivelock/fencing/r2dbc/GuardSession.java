@@ -4,19 +4,19 @@ import reactor.core.publisher.Mono;
 
 /** A connection of a {@link GuardSubject}. */
 public interface GuardSession {
-    /** Begins by the means of the driver. */
+    /** Begins a transaction through the driver's API. */
     Mono<Void> begin();
 
-    /** Commits by the means of the driver. */
+    /** Commits through the driver's API. */
     Mono<Void> commit();
 
-    /** Rolls back by the means of the driver. */
+    /** Rolls back through the driver's API. */
     Mono<Void> rollback();
 
     /** Runs one statement. */
     Mono<Void> run(String sql, Object... parameters);
 
-    /** Returns the one value of a query. */
+    /** Returns the single value of a query. */
     Mono<String> text(String sql);
 
     default Mono<Long> number(String sql) {
@@ -26,6 +26,6 @@ public interface GuardSession {
     /** Returns the connection behind a proxy, as a transaction manager hands it out. */
     GuardSession wrapped();
 
-    /** Gives it back. */
+    /** Closes the connection, or returns it to its pool. */
     Mono<Void> close();
 }

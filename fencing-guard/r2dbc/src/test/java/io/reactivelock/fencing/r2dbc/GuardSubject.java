@@ -10,9 +10,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
-/** A guard over some driver, with connections of that driver, as the scenarios see it. */
+/** A guard and its connections, behind one interface for all drivers. */
 public interface GuardSubject {
-    /** The same connections with other options. */
+    /** Returns a guard with other options on the same connections. */
     GuardSubject with(FencingGuardOptions options);
 
     Mono<Void> createSchema();
@@ -47,7 +47,7 @@ public interface GuardSubject {
 
     Mono<Long> update(RowFence rows, String key, FencingToken token, String sql, Object... parameters);
 
-    /** The whole way, with what the work gets of its lease. */
+    /** Acquires the lock, advances the fence, and runs the work with the lease's token. */
     <T> Mono<T> withLock(LockClient locks, LockRequest request, Function<FencingToken, Mono<T>> work);
 
     /** Falls back to the two calls, for a driver without this one. */
@@ -58,25 +58,27 @@ public interface GuardSubject {
     /** Returns the operation ids of a consumer, with the same connections and options. */
     OnceSubject once(String consumer);
 
-    /** Returns what the driver's method throws. Fails if the method returns, even with a failed result. */
+    /**
+     * Returns the exception that the driver's method throws. Fails if the method returns, even with a failed result.
+     */
     Throwable thrownBy(Supplier<?> call);
 
-    /** A connection beside the pool, in auto-commit. */
+    /** Opens a connection outside the pool, in auto-commit mode. */
     GuardSession connect();
 
-    /** A connection of the pool; not given back by the end of the test. */
+    /** Borrows a connection from the pool. The test must return it. */
     Mono<GuardSession> borrow();
 
-    /** How many connections are neither idle nor closed. */
+    /** Returns the number of connections that are neither idle nor closed. */
     int borrowed();
 
-    /** The SQLSTATE of an error that the driver signalled; empty where it has none. */
+    /** Returns the SQLSTATE of a driver's error, or an empty string if it has none. */
     String sqlState(Throwable error);
 
     /** Closes the connections. */
     Mono<Void> close();
 
-    /** Opens the connections to a server, whose schema they see, and a guard over them. */
+    /** Opens a guard and its connections to a test database. */
     @FunctionalInterface
     interface Driver<D extends GuardDatabase> {
         GuardSubject open(D database, String host, int port, int connections, Map<String, String> settings);

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-/** Not for hostile sessions: the functions of the first release use the session's search_path. */
+/**
+ * Upgrades from released schemas. Hostile sessions skip this contract, because the functions of the first release use
+ * the session's search_path.
+ */
 @SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class GuardUpgradeContract extends GuardContract<Database> {
     private final Database own = empty();

@@ -20,7 +20,7 @@ enum GuardVersion {
         this.resource = resource;
     }
 
-    /** Starts one instance after the other; blanks separate the names of their versions. */
+    /** Starts one instance of each version, in order. Spaces separate the version names. */
     static void startAll(String names, Database database) {
         for (String name : names.split(" ", -1)) {
             valueOf(name).start(database);

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
 
-/** The work's connection, which ends with the work. */
+/** The connection that the work receives, which is usable only until the work ends. */
 @SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class HandleContract<D extends GuardDatabase> extends GuardContract<D> {
     private final GuardSubject single = single(database);

@@ -7,8 +7,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What somebody puts into a schema of the search_path, in the hope that it is called: overloads that fit better than the guard's
- * functions, and operators and functions that fit better than PostgreSQL's own. Each of them fails when it is called.
+ * A schema that tries to hijack calls through the search_path. Its operators and functions match the argument types
+ * better than the guard's and PostgreSQL's own, and each fails when it is called.
  *
  * @see <a href="https://wiki.postgresql.org/wiki/A_Guide_to_CVE-2018-1058">A Guide to CVE-2018-1058</a>
  */
@@ -17,8 +17,10 @@ public final class HostileSchema {
             List.of("text", "varchar", "bigint", "integer", "text[]", "xid", "oid", "xid8");
     private static final List<String> OPERATORS = List.of("=", "<>", "<", "<=", ">", ">=", "||", "<@", "~");
 
-    /** With parameters that fit what a driver or a literal brings along at least as well as those of the guard. */
-    private static final List<String> GUARDS = List.of(
+    /**
+     * Overloads that match the types of a driver's parameters or of literals at least as well as the guard's functions.
+     */
+    private static final List<String> GUARD_OVERLOADS = List.of(
             "fencing_guard_advance_2(varchar, bigint, varchar, integer)",
             "fencing_guard_advance_2(text, integer, text, integer)",
             "fencing_guard_check_2(varchar, bigint, varchar, integer, integer)",
@@ -34,7 +36,7 @@ public final class HostileSchema {
             "fencing_guard_enforce_2(text, text, integer)",
             "fencing_guard_lift_2(text, integer)");
 
-    private static final List<String> POSTGRESQLS = List.of(
+    private static final List<String> BUILT_IN_OVERLOADS = List.of(
             "current_setting(text)",
             "set_config(text, text, boolean)",
             "repeat(text, integer)",
@@ -55,8 +57,8 @@ public final class HostileSchema {
     private HostileSchema() {}
 
     /**
-     * The guard in sessions that see such a schema, behind PostgreSQL's own, for the scenarios send SQL as well. There is one such
-     * schema for all tests on a server.
+     * Returns a driver with the hostile schema on the search_path of its sessions. The schema comes after pg_catalog,
+     * because the contracts send SQL too. All tests on a server share one such schema.
      */
     public static GuardSubject.Driver<Database> around(GuardSubject.Driver<Database> driver) {
         return (database, host, port, connections, settings) -> {
@@ -70,7 +72,7 @@ public final class HostileSchema {
     private static String planted(Database database) {
         return PLANTED.computeIfAbsent(database.server().r2dbcUrl(), server -> {
             String hostile = "hostile_" + UUID.randomUUID().toString().replace("-", "");
-            // the scenarios compare columns of varchar, for which PostgreSQL has no operators of its own
+            // The contracts compare varchar columns, and PostgreSQL has no operators for varchar itself.
             plant(
                     database,
                     hostile,
@@ -93,8 +95,8 @@ public final class HostileSchema {
                         + type + ", FUNCTION = " + hostile + "." + caught + ")");
             }
         }
-        GUARDS.forEach(function -> plant(database, hostile, function, "text"));
-        POSTGRESQLS.forEach(function -> plant(database, hostile, function, "text"));
+        GUARD_OVERLOADS.forEach(function -> plant(database, hostile, function, "text"));
+        BUILT_IN_OVERLOADS.forEach(function -> plant(database, hostile, function, "text"));
     }
 
     private static void plant(Database database, String hostile, String function, String returned) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 /**
- * A session whose search_path has the schema of an attacker, and that before PostgreSQL's own. Nothing but the guard is called in it.
+ * The guard calls nothing in a hostile schema that precedes pg_catalog on the session's search_path.
  *
  * @see <a href="https://wiki.postgresql.org/wiki/A_Guide_to_CVE-2018-1058">A Guide to CVE-2018-1058</a>
  */
@@ -31,8 +31,8 @@ class HostileSessionTest {
     private final String hostile = database.schema() + "_hostile";
     private final FencingToken first = Database.token(33);
     private final FencingToken second = Database.token(34);
-    private final ConnectionFactory sessions = new Fixed(
-            new Fixed(database.factory(), "standard_conforming_strings", "off"),
+    private final ConnectionFactory sessions = new InitializingFactory(
+            new InitializingFactory(database.factory(), "standard_conforming_strings", "off"),
             "search_path",
             database.schema() + ", " + hostile + ", pg_catalog");
     private final R2dbcFencingGuard guard = R2dbcFencingGuard.create(sessions);
@@ -49,7 +49,7 @@ class HostileSessionTest {
     }
 
     @Test
-    void nothingOfItIsCalled() { // E17
+    void theGuardCallsNothingInTheHostileSchema() { // E17
         String sell = "INSERT INTO stock VALUES ('a')";
         guard.createSchema().then(guard.createSchema()).block(PATIENCE);
         database.execute("CREATE TABLE stock (sku varchar(30))");
@@ -85,7 +85,7 @@ class HostileSessionTest {
     }
 
     @Test
-    void nothingOfItIsCalledByTheTools() { // T1, T6
+    void onceAndTheDatabaseLocksCallNothingInTheHostileSchema() { // T1, T6
         Once once = Once.create(sessions, "hostile");
         TransactionLock locks = TransactionLock.create(sessions);
         guard.createSchema().block(PATIENCE);

@@ -18,7 +18,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * What a fence row costs when everybody writes to its resource. Prints writes per second; the build asserts only what does not depend
+ * The cost of a fence row when all writers use one resource. Prints writes per second, and asserts only facts that do not depend
  * on the machine. For figures, run it alone, and longer:
  *
  * <pre>{@code
@@ -28,7 +28,7 @@ import reactor.core.publisher.Mono;
 @Tag("nightly")
 class HotRowTest {
     private static final int MOST_WRITERS = 64;
-    /** The same number for each writer, however many they are. */
+    /** A multiple of every number of writers, so that the writers get equal shares. */
     private static final int WRITES = Integer.getInteger("hotrow.writes", 320) / MOST_WRITERS * MOST_WRITERS;
 
     private static final int ADVANCES = 5_000;
@@ -44,7 +44,7 @@ class HotRowTest {
     private final FencingToken token = token(33);
 
     @Test
-    void writesLockTheRowAndNeverWriteIt() { // E16
+    void writesLockTheFenceRowAndNeverUpdateIt() { // E16
         System.out.printf(
                 "hot row, writes per second: %9s %9s %9s %9s%n", "unfenced", "fenced", "enforced", "own rows");
         for (int writers : new int[] {1, 8, MOST_WRITERS}) {
@@ -83,14 +83,13 @@ class HotRowTest {
 
         assertThat(database.number("SELECT amount FROM balance WHERE resource = 'hot'"))
                 .isEqualTo(9L * WRITES);
-        // each row is as its first advance left it: repeated advances of the same token aside, nothing wrote to it; and
-        // the floor
+        // The table has 65 fences and the floor. Only the repeated advances have updated a fence row.
         database.await("SELECT (n_tup_ins = 66)::int::bigint" + STATISTICS, 1);
         assertThat(statistic("n_tup_upd")).isEqualTo(11);
     }
 
     @Test
-    void advancesWriteItInPlace() { // E16
+    void advancesUpdateTheFenceRowInPlace() { // E16
         database.execute("DO $$ BEGIN FOR i IN 1.." + ADVANCES + " LOOP"
                 + " PERFORM fencing_guard_advance('hot', i, repeat('a', 32), 5000); COMMIT; END LOOP; END $$");
 

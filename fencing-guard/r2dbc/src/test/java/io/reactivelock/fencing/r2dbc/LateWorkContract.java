@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** Work that goes on after its call has failed. */
+/** Work that continues after its call has failed. */
 @SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class LateWorkContract<D extends GuardDatabase> extends GuardContract<D> {
 

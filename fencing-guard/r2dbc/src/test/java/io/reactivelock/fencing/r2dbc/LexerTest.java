@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The guard and the server must read a statement alike, for the fence's parameters come after the user's: each is asked for the same. */
+/**
+ * Compares the guard's SQL lexer with the server's. Both must find the same parameters, because the guard numbers the
+ * fence's parameters after the user's.
+ */
 class LexerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -30,7 +33,7 @@ class LexerTest {
     private static final PostgresFence FENCE = PostgresFence.create(FencingGuardOptions.defaults());
     private static final FencingToken TOKEN = Database.token(1);
 
-    /** What may stand between two parts of a statement; it hides $7, or is no place to hide. */
+    /** White space and comments between two parts of a statement. A $7 in a comment is no parameter. */
     private static final List<String> BETWEEN = List.of(
             " ",
             "\t",
@@ -50,7 +53,7 @@ class LexerTest {
             " -- /*\n",
             "/*\r*/");
 
-    /** Values; those in quotes hide $7. */
+    /** SQL values. A $7 in quotes is no parameter. */
     private static final List<String> VALUES = List.of(
             "'$7'",
             "'it''s $7'",
@@ -87,7 +90,7 @@ class LexerTest {
 
     private static Connection connection;
 
-    /** By a driver that leaves {@code $1} alone. */
+    /** Connects through JDBC, which passes {@code $1} on unchanged. */
     @BeforeAll
     static void connect() throws SQLException {
         PostgresServer server = POSTGRES.server();
@@ -119,7 +122,7 @@ class LexerTest {
 
     @ParameterizedTest
     @MethodSource("statements")
-    void theHighestParameterIsTheServers(String sql) throws SQLException { // E5
+    void findsTheSameHighestParameterAsTheServer(String sql) throws SQLException { // E5
         try (Statement statement = connection.createStatement()) {
             statement.setEscapeProcessing(false);
             statement.execute("PREPARE asked AS " + sql);
@@ -133,7 +136,7 @@ class LexerTest {
         }
     }
 
-    /** What the guard refuses since the session decides what it is, or since the server would not take it either. */
+    /** Each statement has an unbalanced quote, comment or parenthesis. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -145,7 +148,7 @@ class LexerTest {
                 "UPDATE log SET op = (''",
                 "UPDATE log SET op = '')",
             })
-    void whatTheServerDoesNotReadIsRefused(String sql) throws SQLException { // E5
+    void rejectsSqlThatTheServerCannotParse(String sql) throws SQLException { // E5
         assertThatThrownBy(() -> FENCE.update("order:1", TOKEN, sql)).isInstanceOf(IllegalArgumentException.class);
         try (Statement statement = connection.createStatement()) {
             assertThatThrownBy(() -> statement.execute("PREPARE asked AS " + sql))

@@ -56,7 +56,7 @@ public record MySqlGuardDatabase(
         return new MySqlGuardDatabase(server, root, root, url);
     }
 
-    /** Returns the same database for a user who may neither create nor drop anything. */
+    /** Returns the same database for a user without the rights to create and drop. */
     MySqlGuardDatabase limited() {
         return new MySqlGuardDatabase(server, server.newUser(user, "SELECT, INSERT, UPDATE, EXECUTE"), root, url);
     }
@@ -92,7 +92,7 @@ public record MySqlGuardDatabase(
     public ConnectionFactory sessions(String host, int port, Map<String, String> settings) {
         ConnectionFactory factory = ConnectionFactories.get(url.apply(user.at(host, port)));
         for (String statement : setUp(settings)) {
-            factory = new Fixed(factory, statement);
+            factory = new InitializingFactory(factory, statement);
         }
         return factory;
     }
@@ -197,7 +197,7 @@ public record MySqlGuardDatabase(
         await("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE DB = DATABASE() AND INFO IS NOT NULL", 1);
     }
 
-    /** Pauses before each look, so that no look returns the list of an earlier one. */
+    /** Pauses before each query, so that no query returns the cached list of an earlier query. */
     private Mono<Long> transactions(String condition) {
         String sql = "SELECT COUNT(*) FROM information_schema.INNODB_TRX JOIN information_schema.PROCESSLIST"
                 + " ON ID = trx_mysql_thread_id WHERE DB = DATABASE() AND " + condition;

@@ -8,8 +8,8 @@ import reactor.core.publisher.Signal;
 import reactor.test.StepVerifier;
 
 /**
- * What came of a publisher, to be verified step by step. A {@link StepVerifier} that waits by itself looks for the next signal every few
- * microseconds: two thirds of what these tests computed, beside all others that a build runs.
+ * Records the signals of a publisher for a {@link StepVerifier}. A verifier that subscribes directly polls for the next
+ * signal every few microseconds, which takes CPU time from parallel tests.
  */
 public final class Outcome {
     private Outcome() {}
@@ -17,7 +17,7 @@ public final class Outcome {
     /**
      * Subscribes, waits until the publisher has ended, and returns the verifier of its signals.
      *
-     * @param publisher what ends by itself
+     * @param publisher a publisher that ends without a cancel
      * @throws IllegalStateException if it has not ended within {@link Database#PATIENCE}
      */
     public static <T> StepVerifier.FirstStep<T> of(Publisher<T> publisher) {

@@ -31,7 +31,7 @@ public abstract class OutcomesContract<D extends GuardDatabase> extends GuardCon
         super(pair);
     }
 
-    /** Returns the statement with which a backup keeps writers from the guard's tables. */
+    /** Returns the statement with which a backup locks the guard's tables against writes. */
     abstract String lockTables();
 
     abstract String countBlocked();

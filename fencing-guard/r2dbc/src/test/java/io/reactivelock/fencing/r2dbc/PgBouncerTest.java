@@ -22,7 +22,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The guard behind a pool of connections on the way to the server, where the machine has one. */
+/** The guard behind PgBouncer. The tests run only if PgBouncer is installed. */
 class PgBouncerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -30,7 +30,7 @@ class PgBouncerTest {
     @RegisterExtension
     static final PgBouncerExtension BOUNCER = new PgBouncerExtension();
 
-    /** Longer than the patience of a test. */
+    /** Timeouts that are too long to end a wait in these tests. */
     private static final FencingGuardOptions PATIENT =
             FencingGuardOptions.defaults().replyTimeout(Duration.ofMinutes(2)).lockTimeout(Duration.ofMinutes(1));
 
@@ -47,9 +47,9 @@ class PgBouncerTest {
         database.execute("DROP SCHEMA " + database.schema() + " CASCADE");
     }
 
-    /** Of each transaction another connection, so that a statement that was prepared in one is not there in the next. */
+    /** Each transaction can get another server session, so a prepared statement does not outlive its transaction. */
     @Test
-    void inTransactionPoolingWithoutPreparedStatements() {
+    void writesInTransactionPoolingWithoutPreparedStatements() {
         int port = start("transaction");
         ConnectionPool pool =
                 Database.pool(database.factory("127.0.0.1", port, Map.of("preparedStatementCacheQueries", 0)), 6);
@@ -81,9 +81,9 @@ class PgBouncerTest {
         pool.close().block(PATIENCE);
     }
 
-    /** A cancelled waiter is found by PgBouncer, whichever session of the server it has at that moment. */
+    /** PgBouncer forwards a cancel to the server session that the waiter has at that moment. */
     @Test
-    void toolsInTransactionPooling() { // T1, T4
+    void transactionLockExcludesAndCancelsInTransactionPooling() { // T1, T4
         int port = start("transaction");
         ConnectionPool pool =
                 Database.pool(database.factory("127.0.0.1", port, Map.of("preparedStatementCacheQueries", 0)), 6);

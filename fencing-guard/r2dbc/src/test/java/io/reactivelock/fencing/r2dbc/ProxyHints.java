@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The proxies that a module names for the builder of a native image, which leaves out all others. */
+/** Checks that a module's native-image hints list its proxies. A native image lacks every proxy that is not listed. */
 public final class ProxyHints {
     private ProxyHints() {}
 

@@ -32,7 +32,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
-/** The features that only R2DBC has: the Reactor Context, cancels, and statements. */
+/** The features that only R2DBC has: the Reactor Context, cancels, and statement binding. */
 public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContract<D> {
     final R2dbcFencingGuard r2dbc = ((R2dbcSubject) guard).guard();
 
@@ -158,7 +158,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
                 .then(nested.call(r2dbc, resource, first, Mono.just(1L))));
     }
 
-    /** What waits for the fence on a connection of its own. */
+    /** A call that waits for the fence on its own connection. */
     enum Call {
         WRITE,
         WRITE_ONCE,
@@ -274,7 +274,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void aParameterOfTheFenceIsNotTheUsersToBind() { // E5
+        void rejectsBindingTheFencesParameters() { // E5
             await(guard.advance(resource, first));
             await(guard.advance("other" + resource, first));
             String sql = "DELETE FROM log WHERE resource = $1";
@@ -303,7 +303,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void aParameterThatWasNotBoundIsTheUsersError() {
+        void passesOnTheDriversErrorForAnUnboundParameter() {
             await(guard.advance(resource, first));
 
             assertThat(failure(
@@ -312,8 +312,8 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void rejectsAFactoryWhoseConnectionsAllHaveATransaction() { // E2, E5
-            R2dbcFencingGuard manual = R2dbcFencingGuard.create(new Fixed(database.factory(), "BEGIN"));
+        void rejectsAFactoryThatOpensATransactionOnEveryConnection() { // E2, E5
+            R2dbcFencingGuard manual = R2dbcFencingGuard.create(new InitializingFactory(database.factory(), "BEGIN"));
 
             assertFails(manual.advance(resource, first), Kind.PERMANENT);
 

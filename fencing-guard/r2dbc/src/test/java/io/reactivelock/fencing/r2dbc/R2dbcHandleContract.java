@@ -21,7 +21,7 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The statements, batches and results of R2DBC, which end with the work too. */
+/** R2DBC statements, batches and results, which are also usable only until the work ends. */
 @SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class R2dbcHandleContract<D extends GuardDatabase> extends HandleContract<D> {
     final R2dbcFencingGuard r2dbc = ((R2dbcSubject) single(database)).guard();
@@ -84,7 +84,7 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
     @Test
     void aLargeResultThatArrivesAfterItsCancelDoesNotStallTheCommit() { // E22, G7
         String digits = "(SELECT 0 AS n UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5)";
-        // as texts, because r2dbc-mariadb mixes up the replies to two statements that the server prepares at once
+        // Both statements go as text, because r2dbc-mariadb confuses the replies when the server prepares two at once.
         String large = "/*text*/SELECT a.n FROM %1$s a, %1$s b, %1$s c, %1$s d, %1$s e".formatted(digits);
 
         long inserted = write(tx -> {
@@ -101,7 +101,7 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
     }
 
     @Test
-    void aNativeImageKnowsEachProxy() throws IOException {
+    void nativeImageHintsListEveryProxy() throws IOException {
         List<Object> handles =
                 write(tx -> Flux.from(tx.createStatement("SELECT 1").execute())
                         .flatMap(result -> Flux.from(result.map(row -> 1))
@@ -130,7 +130,7 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
         }
 
         @Test
-        void theDriversOwnInterfacesWorkAndEndWithTheWork() { // E22
+        void driverInterfacesAreUsableUntilTheWorkEnds() { // E22
             PostgresqlConnection kept = write(tx -> {
                 PostgresqlConnection driver = (PostgresqlConnection) ((Wrapped<?>) tx).unwrap();
                 PostgresqlStatement statement = (PostgresqlStatement) tx.createStatement(insert);

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Instances of the released versions and of this one share a database, and each installs its functions when it starts. */
+/** Released versions and the current version share a database. Each instance installs its functions when it starts. */
 class ReleasedSchemaTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -104,10 +104,10 @@ class ReleasedSchemaTest {
 
     @ParameterizedTest
     @EnumSource(names = {"FIRST", "SECOND", "THIRD", "FOURTH"})
-    void aRestartOfAReleaseKeepsTheLimitOfAPausedHolder(GuardVersion release) { // E13
+    void keepsTheIdleTimeoutAfterAReleasedInstanceRestarts(GuardVersion release) { // E13
         GuardVersion.startAll(release + " CURRENT " + release, database);
         R2dbcFencingGuard limited = R2dbcFencingGuard.create(
-                new Fixed(database.factory(), "idle_in_transaction_session_timeout", "1h"),
+                new InitializingFactory(database.factory(), "idle_in_transaction_session_timeout", "1h"),
                 OPTIONS.idleInTransactionTimeout(Duration.ofMinutes(7)));
 
         Mono<String> limit = limited.write(
@@ -214,11 +214,11 @@ class ReleasedSchemaTest {
     }
 
     @Test
-    void anUpgradeWhoseSnapshotLacksALongNameIsTransient() {
+    void anUpgradeFailsAsTransientIfItsSnapshotLacksALongName() {
         Mono<Void> upgrade = upgradeBetween(
                 check(first),
                 checkOnce(first, LONG_NAME),
-                new Fixed(database.factory(), "default_transaction_isolation", "serializable"));
+                new InitializingFactory(database.factory(), "default_transaction_isolation", "serializable"));
 
         assertThatThrownBy(() -> upgrade.block(PATIENCE))
                 .isInstanceOfSatisfying(
@@ -245,8 +245,8 @@ class ReleasedSchemaTest {
         GuardVersion.FIRST.start(database);
         database.execute(advance(first));
         Connection writer = openWriter("SET deadlock_timeout = '2min'; " + before);
-        Mono<Void> upgrade =
-                Mono.fromFuture(R2dbcFencingGuard.create(new Fixed(connections, "lock_timeout", "120000"), OPTIONS)
+        Mono<Void> upgrade = Mono.fromFuture(
+                R2dbcFencingGuard.create(new InitializingFactory(connections, "lock_timeout", "120000"), OPTIONS)
                         .createSchema()
                         .toFuture());
         database.await(
@@ -292,7 +292,7 @@ class ReleasedSchemaTest {
         return "SELECT fencing_guard_check(" + fence(token) + ", 120000, 120000)";
     }
 
-    /** Answers 1 where the operation is still to be done. */
+    /** Returns a query that yields 1 if the operation has not run yet. */
     private static String checkOnce(FencingToken token, String operation) {
         return "SELECT fencing_guard_check_once(" + fence(token) + ", '" + operation
                 + "', 120000, 120000)::int::bigint";

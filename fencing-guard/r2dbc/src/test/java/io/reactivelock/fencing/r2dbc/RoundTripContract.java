@@ -14,7 +14,7 @@ public abstract class RoundTripContract<D extends GuardDatabase> extends GuardCo
     private final TcpProxy proxy = proxy();
     private final GuardSubject distant = behind(proxy, 1);
 
-    /** The round trips of a pair. Those of a call with work include the work's one statement. */
+    /** The most round trips for one driver and database. A call with work counts the work's one statement too. */
     public record Limits(int advance, int update, int write, int writeOnce, int once) {}
 
     protected RoundTripContract(GuardPair<D> pair, Limits limits) {
@@ -33,7 +33,7 @@ public abstract class RoundTripContract<D extends GuardDatabase> extends GuardCo
                                 2,
                                 () -> borrowing(
                                         distant, session -> insert(session).then(insert(session)))))
-                .describedAs("the control")
+                .describedAs("the control with two statements")
                 .isGreaterThanOrEqualTo(2);
         assertAtMost("advance", limits.advance(), () -> distant.advance(resource, first));
         assertAtMost("update", limits.update(), () -> distant.update(resource, first, update, resource));
@@ -45,9 +45,9 @@ public abstract class RoundTripContract<D extends GuardDatabase> extends GuardCo
         assertAtMost("Once.run", limits.once(), () -> once.run(Database.resource(), this::insert));
     }
 
-    private void assertAtMost(String what, int limit, Supplier<Mono<?>> call) {
+    private void assertAtMost(String name, int limit, Supplier<Mono<?>> call) {
         int trips = new RoundTrips(proxy).fewest(limit, call);
-        System.out.println("round trips of " + what + ": " + trips);
-        assertThat(trips).describedAs(what).isBetween(1, limit);
+        System.out.println("round trips of " + name + ": " + trips);
+        assertThat(trips).describedAs(name).isBetween(1, limit);
     }
 }

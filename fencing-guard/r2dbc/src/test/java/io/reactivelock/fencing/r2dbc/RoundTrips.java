@@ -13,7 +13,10 @@ public record RoundTrips(TcpProxy proxy) {
     /** The time for the rest of a pipeline to arrive. A later part counts as a round trip, so the test tries again. */
     private static final Duration SETTLE = Duration.ofMillis(15);
 
-    /** Returns the fewest round trips of a few tries, after one to warm up. It stops at the first that is enough. */
+    /**
+     * Warms up, and returns the fewest round trips of up to ten tries. Stops at a try that needs at most
+     * {@code enough}.
+     */
     public int fewest(int enough, Supplier<Mono<?>> call) {
         await(call.get());
         int fewest = count(call.get());

@@ -23,7 +23,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** A fence in the rows of a table themselves. */
+/** Fences that are stored in the rows of the user's table. */
 public abstract class RowFenceContract<D extends GuardDatabase> extends GuardContract<D> {
     final String table = "hot_" + UUID.randomUUID().toString().replace("-", "");
     final RowFence rows = RowFence.of(table, "part \"no\"", "part:");
@@ -51,7 +51,7 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
     @Test
     void writesTheRowsOfItsKeyAndNoOthers() { // E1
         await(guard.advance(rows, "7", first));
-        // the same holder has another one, too
+        // The same holder also has the fence of another row.
         await(guard.advance(rows, "8", first));
 
         assertThat(await(guard.update(rows, "7", first, add, 2))).isEqualTo(1);
@@ -160,7 +160,10 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
     public abstract static class OnPostgres extends RowFenceContract<Database> {
         private static final int LANES = 3;
         private static final int ROUNDS = 40;
-        /** In one transaction, where each is dearer than the one before: PostgreSQL keeps every version of a row until the end. */
+        /**
+         * The stale writes of one transaction. Each is slower than the last, because PostgreSQL keeps every row version
+         * until the transaction ends.
+         */
         private static final int TRIES = 60;
 
         protected OnPostgres(GuardPair<Database> pair) {
@@ -196,7 +199,7 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
             stale(failure(earlier));
         }
 
-        /** Writers a few tokens behind, in a loop on the server, while holders follow each other and write. */
+        /** A loop on the server writes with stale tokens, while new holders advance and write. */
         @ParameterizedTest
         @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
         void noStaleWriteIsAccepted(String isolation) { // E1
@@ -210,14 +213,14 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
         }
 
         @Test
-        void withoutTheFenceSomeAre() { // E1: the control
+        void acceptsStaleWritesWithoutTheFence() { // E1: the control
             String unfenced = inLoop().replace(" AND fence OPERATOR(pg_catalog.=) p_token::pg_catalog.int8", "")
                     .replace(" AND fence_holder OPERATOR(pg_catalog.=) p_holder::pg_catalog.text", "");
 
             assertThat(storm(guard, unfenced, new LongAdder())).isPositive();
         }
 
-        private long storm(GuardSubject level, String statement, LongAdder written) {
+        private long storm(GuardSubject subject, String statement, LongAdder written) {
             database.execute(
                     "CREATE FUNCTION storm_" + table + "(p_key text, p_token bigint, p_holder text, p_tries int)"
                             + " RETURNS bigint LANGUAGE plpgsql AS $storm$ DECLARE v_written bigint; v_all bigint := 0; BEGIN"
@@ -227,24 +230,24 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
                             + " RETURN v_all; END $storm$");
             LongAdder accepted = new LongAdder();
             Flux.range(1, LANES)
-                    .flatMap(lane -> lane(level, String.valueOf(lane), written, accepted))
+                    .flatMap(lane -> lane(subject, String.valueOf(lane), written, accepted))
                     .then()
                     .block(Duration.ofMinutes(2));
             return accepted.sum();
         }
 
-        private Mono<Void> lane(GuardSubject level, String key, LongAdder written, LongAdder accepted) {
+        private Mono<Void> lane(GuardSubject subject, String key, LongAdder written, LongAdder accepted) {
             return Flux.range(1, ROUNDS)
                     .concatMap(round -> {
                         FencingToken earlier = Database.token(3L * round);
                         FencingToken later = Database.token(3L * round + 1);
-                        return again(level.advance(rows, key, earlier))
-                                .then(again(level.update(rows, key, earlier, add, 1L)))
+                        return retrying(subject.advance(rows, key, earlier))
+                                .then(retrying(subject.update(rows, key, earlier, add, 1L)))
                                 .doOnNext(written::add)
-                                .then(again(level.advance(rows, key, later)))
+                                .then(retrying(subject.advance(rows, key, later)))
                                 .then(Mono.when(
                                         Mono.usingWhen(
-                                                        level.borrow(),
+                                                        subject.borrow(),
                                                         session -> session.number("SELECT storm_" + table + "('" + key
                                                                 + "', "
                                                                 + earlier.value() + ", '" + earlier.holder() + "', "
@@ -254,9 +257,9 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
                                                 .doOnNext(accepted::add)
                                                 .onErrorComplete(
                                                         e -> guard.sqlState(e).equals(SERIALISATION_FAILURE)),
-                                        again(level.update(rows, key, later, add, 1L))
+                                        retrying(subject.update(rows, key, later, add, 1L))
                                                 .doOnNext(written::add),
-                                        level.update(rows, key, earlier, add, 1L)
+                                        subject.update(rows, key, earlier, add, 1L)
                                                 .doOnNext(accepted::add)
                                                 .onErrorComplete(StaleTokenException.class)
                                                 .onErrorComplete(OnPostgres::isTransient)));
@@ -264,7 +267,7 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
                     .then();
         }
 
-        private <T> Mono<T> again(Mono<T> call) {
+        private <T> Mono<T> retrying(Mono<T> call) {
             return call.retryWhen(Retry.indefinitely().filter(OnPostgres::isTransient));
         }
 
@@ -272,7 +275,7 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
             return error instanceof FencingGuardException failed && failed.isTransient();
         }
 
-        /** The statement as the guard sends it. */
+        /** Returns the guard's statement, with PL/pgSQL variables for its parameters. */
         private String inLoop() {
             return PostgresFence.create(FencingGuardOptions.defaults())
                     .update(rows, "7", first, "UPDATE " + table + " SET units = units + 1")

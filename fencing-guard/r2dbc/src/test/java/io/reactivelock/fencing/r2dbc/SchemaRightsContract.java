@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who may create the fence, where it is, and who may use it. Each test has roles of its own, and acts as each of them. */
+/** The rights to create and use the guard's schema. Each test creates its own roles. */
 public abstract class SchemaRightsContract extends GuardContract<Database> {
     private final String service = "service_" + UUID.randomUUID().toString().replace("-", "");
 
-    private final String mallory = "mallory_" + UUID.randomUUID().toString().replace("-", "");
+    private final String intruder = "mallory_" + UUID.randomUUID().toString().replace("-", "");
 
     private final FencingToken token = Database.token(33);
 
@@ -27,17 +27,17 @@ public abstract class SchemaRightsContract extends GuardContract<Database> {
     @BeforeEach
     void createRoles() {
         database.execute("CREATE ROLE " + service);
-        database.execute("CREATE ROLE " + mallory);
-        database.execute("GRANT USAGE ON SCHEMA " + database.schema() + " TO " + service + ", " + mallory);
-        database.execute("GRANT CREATE ON SCHEMA " + database.schema() + " TO " + mallory);
+        database.execute("CREATE ROLE " + intruder);
+        database.execute("GRANT USAGE ON SCHEMA " + database.schema() + " TO " + service + ", " + intruder);
+        database.execute("GRANT CREATE ON SCHEMA " + database.schema() + " TO " + intruder);
     }
 
     @AfterEach
     void drop() {
         database.execute("DROP SCHEMA " + database.schema() + " CASCADE");
-        database.execute("DROP OWNED BY " + service + ", " + mallory + " CASCADE");
+        database.execute("DROP OWNED BY " + service + ", " + intruder + " CASCADE");
         database.execute("DROP ROLE " + service);
-        database.execute("DROP ROLE " + mallory);
+        database.execute("DROP ROLE " + intruder);
     }
 
     private GuardSubject as(String role) {
@@ -52,8 +52,8 @@ public abstract class SchemaRightsContract extends GuardContract<Database> {
                 "CREATE FUNCTION fencing_guard_passed(p_resource text) RETURNS boolean LANGUAGE sql AS 'SELECT true'",
                 "CREATE FUNCTION fencing_guard_advance(varchar, bigint, varchar, integer) RETURNS void LANGUAGE sql AS ''",
             })
-    void whatSomebodyElsePutThereFirstIsRefused(String planted) { // E17
-        await(borrowing(as(mallory), connection -> connection.run(planted)));
+    void createSchemaRejectsObjectsOfAnotherRole(String planted) { // E17
+        await(borrowing(as(intruder), connection -> connection.run(planted)));
 
         assertFails(guard.createSchema(), Kind.PERMANENT, "objects that another role owns");
         assertThat(database.number("SELECT count(*) FROM pg_proc WHERE pronamespace = '" + database.schema()
@@ -62,12 +62,12 @@ public abstract class SchemaRightsContract extends GuardContract<Database> {
     }
 
     @Test
-    void whatSomebodyElsePutInThePlaceOfATablesExpressionIsRefused() { // E17
+    void enforceRejectsAResourceFunctionOfAnotherRole() { // E17
         await(guard.createSchema());
         database.execute("CREATE TABLE stock (sku text)");
         await(
                 borrowing(
-                        as(mallory),
+                        as(intruder),
                         connection -> connection.run(
                                 "CREATE FUNCTION fencing_guard_resource(stock) RETURNS text LANGUAGE sql AS 'SELECT 1::text'")));
 
@@ -75,7 +75,7 @@ public abstract class SchemaRightsContract extends GuardContract<Database> {
     }
 
     @Test
-    void aSchemaOfTheRolesOwnMakesNoSecondFence() { // E17
+    void createsNoSecondFenceInAnEarlierSchemaOfTheSearchPath() { // E17
         await(guard.createSchema());
         String own = database.schema() + "_own";
         database.execute("CREATE SCHEMA " + own);
@@ -91,7 +91,7 @@ public abstract class SchemaRightsContract extends GuardContract<Database> {
     }
 
     @Test
-    void whoDoesNotOwnTheFenceIsToldWhoMayBringItUpToDate() {
+    void rejectsCreateSchemaFromARoleThatIsNotTheOwner() {
         await(guard.createSchema());
 
         assertFails(as(service).createSchema(), Kind.PERMANENT, "only the owner can create");
@@ -116,14 +116,14 @@ public abstract class SchemaRightsContract extends GuardContract<Database> {
         await(guard.update("a", token, "INSERT INTO stock VALUES ('a')"));
         await(guard.writeOnce("a", token, "once", connection -> connection.run("INSERT INTO stock VALUES ('a')")));
 
-        for (String owners : new String[] {"raise(1)", "lower('a', 1)", "clean('1 day')"}) {
-            assertThat(failure(borrowing(guard, connection -> connection.run("SELECT fencing_guard_" + owners))))
+        for (String ownerOnly : new String[] {"raise(1)", "lower('a', 1)", "clean('1 day')"}) {
+            assertThat(failure(borrowing(guard, connection -> connection.run("SELECT fencing_guard_" + ownerOnly))))
                     .hasMessageContaining("permission denied for function");
         }
     }
 
     @Test
-    void aSchemaWhoseNameWouldHaveToBeQuotedTwiceIsRefused() {
+    void rejectsASchemaWithADollarSignInItsName() {
         String odd = database.schema() + "$x";
         database.execute("CREATE SCHEMA \"" + odd + "\"");
 

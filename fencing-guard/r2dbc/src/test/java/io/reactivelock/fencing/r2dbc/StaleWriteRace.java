@@ -49,7 +49,7 @@ final class StaleWriteRace {
         this.successor = successor;
     }
 
-    /** Runs the guard's forms until the number of writes has lost the race and one has won it. */
+    /** Runs the guarded forms until this many writes have lost the race, and at least one write has won it. */
     Tally untilLost(int writes) {
         Tally total = new Tally(0, 0, 0);
         while (total.rejected() + total.stale() < writes || total.inTime() == 0) {
@@ -89,7 +89,7 @@ final class StaleWriteRace {
         Mono<Boolean> seen = advance(successor, resource, Database.token(old.value() + 1))
                 .then(borrowing(successor, it -> it.number("SELECT seq FROM balance" + row)))
                 .map(seq -> seq == round);
-        // a few round trips ahead of either side move the advance through all moments of the write
+        // Delaying either side by a few round trips moves the advance through every moment of the write.
         int lead = (round / 3 * 2 + lane) % 5 - 2;
         return advance(holder, resource, old)
                 .then(Mono.zip(
@@ -102,7 +102,7 @@ final class StaleWriteRace {
         if (acknowledged) {
             return seen ? new Tally(1, 0, 0) : new Tally(0, 0, 1);
         }
-        assertThat(seen).describedAs("a rejected write has an effect").isFalse();
+        assertThat(seen).describedAs("the effect of a rejected write").isFalse();
         return new Tally(0, 1, 0);
     }
 

@@ -28,9 +28,8 @@ import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /**
- * Holders that follow each other, each with a transaction that is still open when the next one comes, and with a storm of writes
- * after it. The log has the order of the writes: in it tokens must never fall, and no write may have read what another one has
- * replaced.
+ * A series of holders. Each still has an open transaction when its successor advances, and then sends many stale
+ * writes. The log records the order of the writes: its tokens must never fall, and no update may be lost.
  */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES) // tens of thousands of writes, on a busy machine
@@ -44,7 +43,7 @@ class StaleWritesTest {
             + " INSERT INTO log (resource, seq, previous, token) VALUES ($1, $2 + 1, $2, $3)";
     private static final String STALE_WRITE = "INSERT INTO log (resource, seq, token) VALUES ($1, $2, $3)";
 
-    /** The other form: the fence is a condition of the statement. */
+    /** The second form of a fenced statement, which has the fence in its condition. */
     private static final String STALE_UPDATE = "UPDATE touched SET token = $2 WHERE resource = $1";
 
     @RegisterExtension
@@ -54,8 +53,8 @@ class StaleWritesTest {
 
     private final Database database = Database.create(POSTGRES.server());
     private final List<ConnectionPool> pools = Flux.fromIterable(ISOLATION)
-            .map(level ->
-                    Database.pool(new Fixed(database.factory(), "default_transaction_isolation", level), 2 * LANES))
+            .map(level -> Database.pool(
+                    new InitializingFactory(database.factory(), "default_transaction_isolation", level), 2 * LANES))
             .collectList()
             .blockOptional()
             .orElseThrow();
@@ -87,12 +86,12 @@ class StaleWritesTest {
         assertThat(database.number("SELECT count(*) FROM log")).isGreaterThanOrEqualTo(written.sum());
         assertThat(database.number("SELECT count(*) FROM touched WHERE token > 0"))
                 .isZero();
-        assertThat(fallen()).isZero();
-        assertThat(lost()).isZero();
+        assertThat(fallenTokens()).isZero();
+        assertThat(lostUpdates()).isZero();
     }
 
     @Test
-    void withoutTheRowLockSomeAre() { // E1: the control
+    void acceptsStaleWritesWithoutTheRowLock() { // E1: the control
         String unlocked = FENCE.createSchema()
                 .sql()
                 .replaceAll("FOR UPDATE( SKIP LOCKED)?", "")
@@ -101,7 +100,7 @@ class StaleWritesTest {
 
         run(40, 0);
 
-        assertThat(fallen() + lost()).isPositive();
+        assertThat(fallenTokens() + lostUpdates()).isPositive();
     }
 
     private void run(int rounds, int tries) {
@@ -125,7 +124,7 @@ class StaleWritesTest {
                 .then();
     }
 
-    /** The earlier holder has checked and goes on while the later one advances, reads and writes; then it never stops. */
+    /** The earlier holder passes the check and writes while the later holder takes over. Then it sends stale writes. */
     private Mono<Void> round(String resource, FencingToken earlier, FencingToken later, int tries) {
         Mono<Void> crossing = transaction(
                 (int) (earlier.value() % ISOLATION.size()),
@@ -135,7 +134,7 @@ class StaleWritesTest {
                                 readAndWrite(connection, resource, earlier)
                                         .then(Mono.from(connection.commitTransaction()))
                                         .doOnSuccess(done -> written.increment())
-                                        .onErrorResume(this::isRetryable),
+                                        .onErrorResume(this::ignoreLostRace),
                                 takeOver(resource, later)))));
         return crossing.then(Mono.when(storm(resource, earlier, tries), takeOver(resource, later)));
     }
@@ -145,14 +144,17 @@ class StaleWritesTest {
         R2dbcFencingGuard guard = guards.get(level);
         Mono<Void> write = guard.<Void>write(resource, later, connection -> readAndWrite(connection, resource, later))
                 .doOnSuccess(done -> written.increment())
-                .onErrorResume(this::isRetryable);
+                .onErrorResume(this::ignoreLostRace);
         return guard.advance(resource, later)
                 .retryWhen(Retry.indefinitely()
                         .filter(e -> e instanceof FencingGuardException failed && failed.isTransient()))
                 .then(write);
     }
 
-    /** Some tries come by the guard's methods, and most from a loop on the server, with the same SQL, to be many. */
+    /**
+     * Sends stale writes: some through the guard's methods, and most with the same SQL from a faster loop on the
+     * server.
+     */
     private Mono<Void> storm(String resource, FencingToken stale, int tries) {
         Flux<Mono<Void>> looped = Flux.range(0, tries)
                 .map(i -> pools.get(i % ISOLATION.size()))
@@ -172,7 +174,7 @@ class StaleWritesTest {
                                 stale,
                                 STALE_UPDATE,
                                 it -> it.bind("$1", resource).bind("$2", stale.value()))))
-                .map(one -> one.then().doFirst(tried::increment).onErrorResume(this::isRefused));
+                .map(one -> one.then().doFirst(tried::increment).onErrorResume(this::countRejection));
         return Flux.concat(looped, single).flatMap(one -> one, 3).then();
     }
 
@@ -201,7 +203,9 @@ class StaleWritesTest {
                 .replace("$3", "p_holder");
     }
 
-    /** Each try in a block of its own, by turns with the check and with both forms of the fenced statement. */
+    /**
+     * Creates the loop. Each try has its own block, and uses in turn the check and both forms of the fenced statement.
+     */
     private void createLoop() {
         String insert = inLoop("INSERT INTO log (resource, seq, token) VALUES (p_resource, -1, p_token)");
         String update = inLoop("UPDATE touched SET token = p_token WHERE resource = p_resource");
@@ -234,7 +238,7 @@ class StaleWritesTest {
                 """.formatted(insert, update));
     }
 
-    private Mono<Void> isRefused(Throwable error) {
+    private Mono<Void> countRejection(Throwable error) {
         if (error instanceof StaleTokenException) {
             refused.increment();
             return Mono.empty();
@@ -244,11 +248,14 @@ class StaleWritesTest {
                 : Mono.error(error);
     }
 
-    /** Above READ COMMITTED the current holder's own writes may have to be repeated; nothing is lost by that here. */
-    private Mono<Void> isRetryable(Throwable error) {
+    /**
+     * Ignores a write that lost a race. Above READ COMMITTED, even the current holder's write can fail and need a
+     * retry.
+     */
+    private Mono<Void> ignoreLostRace(Throwable error) {
         boolean serialisation = error instanceof R2dbcException sql && "40001".equals(sql.getSqlState());
-        boolean told = error instanceof FencingGuardException retry && retry.isTransient();
-        return serialisation || told || error instanceof StaleTokenException ? Mono.empty() : Mono.error(error);
+        boolean isTransient = error instanceof FencingGuardException retry && retry.isTransient();
+        return serialisation || isTransient || error instanceof StaleTokenException ? Mono.empty() : Mono.error(error);
     }
 
     private static Mono<Void> readAndWrite(Connection connection, String resource, FencingToken token) {
@@ -272,12 +279,12 @@ class StaleWritesTest {
                 Connection::close);
     }
 
-    private long fallen() {
+    private long fallenTokens() {
         return database.number("SELECT count(*) FROM (SELECT token < lag(token) OVER"
                 + " (PARTITION BY resource ORDER BY seq, ctid) AS fell FROM log) AS steps WHERE fell");
     }
 
-    private long lost() {
+    private long lostUpdates() {
         return database.number("SELECT count(*) - count(DISTINCT (resource, seq)) FROM log");
     }
 }

@@ -128,7 +128,7 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
     }
 
     @Test
-    void keepsTheUsersParametersApartFromThoseOfTheFence() { // E5
+    void keepsTheUsersParametersApartFromTheFences() { // E5
         await(guard.advance(resource, first).then(insert(first, "a")));
         String op = "' OR 1 = 1 -- ? $1";
 
@@ -160,7 +160,7 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
 
     /** Adds the tests of PostgreSQL. */
     public abstract static class OnPostgres extends UpdateContract<Database> {
-        /** Reads what others wrote, as one statement can. */
+        /** A single statement that reads the rows of earlier holders. */
         private static final String COUNT =
                 "INSERT INTO log (resource, previous, op) SELECT $1, count(*), 'count' FROM log WHERE resource = $1";
 
@@ -180,7 +180,7 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
         }
 
         @Test
-        void acceptsSqlInItsOddForms() {
+        void acceptsCommentsQuotesAndAWithClause() {
             await(guard.advance(resource, first));
 
             assertThat(await(guard.update(
@@ -229,20 +229,20 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
             await(insert(writing));
             Mono<Void> advance = start(guard.advance(resource, second));
             database.awaitBlocked("fencing_guard_advance", 1);
-            // the impatient second holder does not wait for its advance
+            // The second holder writes without waiting for its advance.
             Mono<Long> early = start(guard.update(resource, second, COUNT, resource));
             await(early.onErrorComplete().timeout(Duration.ofSeconds(5), Mono.empty()));
             await(writing.commit());
             await(advance);
 
-            // had it waited, it would have counted without the row of the first holder
+            // Had the update waited for the fence, its snapshot would have lacked the first holder's row.
             assertFails(early, Kind.PERMANENT);
             assertThat(await(guard.update(resource, second, COUNT, resource))).isEqualTo(1);
         }
 
         @ParameterizedTest
         @ValueSource(strings = {"repeatable read", "serializable"})
-        void isRetryableOrRightAtEveryIsolationLevel(String isolation) { // E1, E4
+        void reportsAConcurrentAdvanceAsTransientAboveReadCommitted(String isolation) { // E1, E4
             GuardSubject strict = at(isolation);
             await(strict.advance(resource, first));
             GuardSession later = checked(resource, second);
@@ -260,7 +260,7 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
             database.execute("CREATE TABLE IF NOT EXISTS deferred (id int UNIQUE DEFERRABLE INITIALLY DEFERRED)");
             await(guard.advance(resource, first));
 
-            // the row is inserted, counted and sent; the commit then fails
+            // The server reports the inserted rows, and then the commit fails.
             assertState(
                     failure(guard.update(resource, first, "INSERT INTO deferred SELECT 1 FROM generate_series(1, 2)")),
                     database.uniqueViolation());
@@ -362,7 +362,7 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
             assertThat(await(guard.update(resource, second, sql))).isOne();
         }
 
-        /** Only the transaction of an update writes the fence. */
+        /** An update writes the fence row only if it runs in a transaction. */
         private boolean usedTransaction() {
             return database.number("SELECT COUNT(check_id) FROM fencing_guard WHERE resource = '" + resource + "'")
                     == 1;

@@ -19,7 +19,7 @@ import reactor.core.publisher.Sinks;
 @SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class VerifySchemaContract<D extends GuardDatabase> extends GuardContract<D> {
     final D own = empty();
-    final GuardSubject asking = opened(own, Map.of());
+    final GuardSubject verifying = opened(own, Map.of());
 
     protected VerifySchemaContract(GuardPair<D> pair) {
         super(pair);
@@ -27,16 +27,16 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
 
     @Test
     void passesOnceTheSchemaIsCreated() {
-        isMissing("fencing_guard");
+        assertReportsMissing("fencing_guard");
 
-        await(asking.createSchema());
+        await(verifying.createSchema());
 
-        await(asking.verifySchema());
+        await(verifying.verifySchema());
     }
 
     @Test
     void continuesAfterALostConnectionUnlessTheServerIsGone() { // A13
-        await(asking.createSchema());
+        await(verifying.createSchema());
         try (TcpProxy proxy = proxy()) {
             GuardSubject cut = opened(own, proxy.host(), proxy.port(), 1, Map.of());
             await(cut.verifySchema());
@@ -50,8 +50,8 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
         }
     }
 
-    void isMissing(String object) {
-        assertFails(asking.verifySchema(), Kind.PERMANENT, "run createSchema()", object);
+    void assertReportsMissing(String object) {
+        assertFails(verifying.verifySchema(), Kind.PERMANENT, "run createSchema()", object);
     }
 
     /** Adds the tests of PostgreSQL. */
@@ -68,20 +68,20 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
 
         @Test
         void namesATableOrFunctionThatIsMissing() {
-            isMissing("relation \"fencing_guard\"");
-            await(asking.createSchema().then(asking.verifySchema()));
+            assertReportsMissing("relation \"fencing_guard\"");
+            await(verifying.createSchema().then(verifying.verifySchema()));
 
             own.execute("DROP FUNCTION fencing_guard_remember(text, text, text)");
-            isMissing("function \"fencing_guard_remember(");
+            assertReportsMissing("function \"fencing_guard_remember(");
             own.execute("DROP TABLE fencing_guard_operation");
-            isMissing("relation \"fencing_guard_operation\"");
+            assertReportsMissing("relation \"fencing_guard_operation\"");
 
-            await(asking.createSchema().then(asking.verifySchema()));
+            await(verifying.createSchema().then(verifying.verifySchema()));
         }
 
         @Test
-        void needsNoRightsButToLookIntoTheSchema() {
-            await(asking.createSchema());
+        void needsOnlyUsageOfTheSchema() {
+            await(verifying.createSchema());
             String role = own.schema() + "_service";
             own.execute("CREATE ROLE " + role);
             own.execute("GRANT USAGE ON SCHEMA " + own.schema() + " TO " + role);
@@ -101,7 +101,7 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
         }
 
         @Test
-        void servesAUserWhoMayNotCreateAnything() {
+        void servesAUserWithoutTheCreateRight() {
             await(guard.advance(resource, first));
             GuardSubject limited = opened(database.limited(), Map.of());
             Sinks.Empty<Void> end = Sinks.empty();
@@ -136,7 +136,7 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
             own.execute("CREATE TABLE fencing_guard (id INT PRIMARY KEY) ENGINE = MyISAM");
             database.execute("CREATE TABLE flat (id INT PRIMARY KEY) ENGINE = MyISAM");
 
-            assertFails(asking.createSchema(), Kind.PERMANENT, "InnoDB");
+            assertFails(verifying.createSchema(), Kind.PERMANENT, "InnoDB");
             assertFails(guard.enforce("flat", "id"), Kind.PERMANENT, "InnoDB");
             assertFails(guard.fenceRows(RowFence.of("flat", "id", "")), Kind.PERMANENT, "InnoDB");
         }

@@ -144,7 +144,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
                 .isEmpty();
     }
 
-    /** A proxy that holds requests back is to the server what a paused process is. */
+    /** The proxy holds back requests, so that the holder looks paused to the server. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void endsTheTransactionOfAPausedHolderWithItsLease(boolean transactionOfItsOwn) { // E13
@@ -221,7 +221,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
         }
 
         private Mono<Void> outlivesItsFirstLease(GuardSession connection) {
-            // whatever the work sets, no sign of life fails, for it would abort the work
+            // The guard's keep-alive must survive any setting of the work, because its failure would abort the work.
             return connection
                     .run("SET LOCAL search_path = ''")
                     .then(Mono.defer(() -> connection.number("SELECT pg_backend_pid()::bigint")))

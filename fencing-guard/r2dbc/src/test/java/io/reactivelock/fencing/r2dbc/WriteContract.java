@@ -121,7 +121,7 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
                         connection -> insert(connection, "idle")
                                 .then(connection.number(database.sessionId()))
                                 .flatMap(id -> blocking(() -> database.awaitEnded(id)))))
-                // the server's reason is lost where the connection was reset before it was read
+                // The outcome is unknown if the connection is reset before the driver reads the server's error.
                 .expectErrorSatisfies(
                         e -> assertThat(((FencingGuardException) e).kind()).isIn(Kind.TRANSIENT, Kind.UNKNOWN))
                 .verify(PATIENCE);
@@ -184,7 +184,7 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void aSerialisationFailureOfTheWorkPassesThroughAsWhatItIs() { // E4
+        void passesOnASerialisationFailureOfTheWork() { // E4
             await(guard.advance(resource, first));
             database.execute("INSERT INTO balance VALUES ('" + resource + "', 0, 0)");
             GuardSubject strict = at("repeatable read");
@@ -208,7 +208,7 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
             await(strict.advance(other, first));
             String count = "SELECT count(*) FROM log WHERE resource IN ('" + resource + "', '" + other + "')";
 
-            // two writes that each read what the other one writes: one must fail, at the latest at its commit
+            // Each write reads the row that the other inserts, so one must fail, at the latest at its commit.
             var bothHaveRead = new CyclicBarrier(2);
             var results = Objects.requireNonNull(await(Flux.just(resource, other)
                     .flatMap(name -> strict.write(

@@ -116,7 +116,7 @@ public abstract class WriteOnceContract<D extends GuardDatabase> extends GuardCo
 
         await(trying.commit());
 
-        // a snapshot of the whole transaction is older than the first try: told to come again
+        // Above READ COMMITTED, the snapshot predates the first attempt's commit, so the repeat must be retried.
         Mono<String> again = repeat.onErrorResume(FencingGuardException.class, e -> {
             assertKind(e, Kind.TRANSIENT);
             return add(strict, "pay", first);

@@ -21,7 +21,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
-/** A request to cancel names a session, not a statement: it reaches the one that it is meant for, and no other. */
+/** A cancel request names a session, not a statement. It must reach the cancelled statement, and no later statement. */
 abstract class CancelContract extends ToolScenarios {
     private static final int CALLS = 400;
 
@@ -35,7 +35,7 @@ abstract class CancelContract extends ToolScenarios {
 
     @BeforeEach
     void dropErrors() {
-        // what a cancelled call ends with has nobody to go to
+        // The error of a cancelled call has no subscriber.
         Hooks.onErrorDropped(e -> {});
     }
 
@@ -48,7 +48,7 @@ abstract class CancelContract extends ToolScenarios {
     }
 
     @Test
-    void theConnectionIsKeptUntilTheRequestHasDoneWhatItCould() { // T4
+    void keepsTheConnectionUntilTheCancelRequestHasArrived() { // T4
         Connection holder = begin();
         locks.lock(holder, name).block(PATIENCE);
         Disposable waiting = locks.withLock(name, it -> Mono.empty()).subscribe();
@@ -58,7 +58,7 @@ abstract class CancelContract extends ToolScenarios {
 
         waiting.dispose();
         proxy.whenAccepted(accepted + 1).block(PATIENCE);
-        // the lock is granted before the request arrives, and the transaction is rolled back
+        // The server grants the lock before the cancel request arrives, and the guard rolls back.
         proxy.connections().get(0).releaseRequests();
         commit(holder);
 
@@ -73,21 +73,21 @@ abstract class CancelContract extends ToolScenarios {
     }
 
     @Test
-    void cancelsAtRandomMomentsHitNobodyElseAndLeaveNoWaiter() { // T4, G7
+    void cancelsAtRandomMomentsHitNoOtherStatementAndLeaveNoWaiter() { // T4, G7
         TransactionLock contended = TransactionLock.create(pool);
 
-        // every other call is somebody else's statement, on the same connections, and none of these may fail
+        // Every second call is an unrelated statement on the same pool, and must not fail.
         Flux.range(0, CALLS)
                 .flatMap(
                         i -> i % 2 == 0
-                                ? cancelSometime(contended.withLock(name, it -> Database.run(it, database.sleep(0.03))))
+                                ? cancelAtRandom(contended.withLock(name, it -> Database.run(it, database.sleep(0.03))))
                                 : bystander(),
                         16)
                 .then()
                 .block(Duration.ofMinutes(2));
 
         awaitNoneAcquired();
-        nobodyIsAtWork();
+        awaitIdleServer();
         assertThat(contended.tryWithLock(List.of(name), it -> Mono.just("free")).block(PATIENCE))
                 .isEqualTo("free");
     }
@@ -98,7 +98,7 @@ abstract class CancelContract extends ToolScenarios {
     }
 
     /** Completes when the call was cancelled, or ended before that. */
-    private static Mono<Void> cancelSometime(Mono<Void> call) {
+    private static Mono<Void> cancelAtRandom(Mono<Void> call) {
         return Mono.create(done -> {
             Disposable running = call.doFinally(signal -> done.success()).subscribe(nothing -> {}, failed -> {});
             Schedulers.parallel()

@@ -21,7 +21,7 @@ class CancelTest extends CancelContract {
     }
 
     @Test
-    void aSessionThatARequestMayStillReachIsNotUsedAgain() { // T4, G7
+    void closesASessionWithAnUndeliveredCancelRequest() { // T4, G7
         TransactionLock hasty = TransactionLock.create(
                 one, HASTY.replyTimeout(Duration.ofSeconds(5)).lockTimeout(Duration.ofSeconds(2)));
         Connection holder = begin();
@@ -35,7 +35,7 @@ class CancelTest extends CancelContract {
 
         waiting.dispose();
 
-        // the lock timeout ends the statement, and the request to cancel is on its way still
+        // The lock timeout ends the statement while the cancel request is still on its way.
         database.await("SELECT count(*) FROM pg_stat_activity WHERE pid = " + pid, 0);
         proxy.heal();
         Database.close(holder);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-/** Operation ids on MySQL: the shared cases, and those of its gap locks and snapshots. */
+/** Operation ids on MySQL: the shared tests, and tests of gap locks and snapshots. */
 abstract class MySqlOnceContract extends OnceContract {
     MySqlOnceContract(MySqlToolDatabase database) {
         super(database);
@@ -39,7 +39,7 @@ abstract class MySqlOnceContract extends OnceContract {
     }
 
     @Test
-    @DisplayName("T7: old ids are forgotten in batches, without a wait for a locked one")
+    @DisplayName("T7: old ids are forgotten in batches, without a wait for a locked id")
     void forgetsOldIds() {
         once.run("young", it -> Mono.empty()).block(PATIENCE);
         insertDayOldIds(name, 2_100);

@@ -8,7 +8,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.Database;
-import io.reactivelock.fencing.r2dbc.Fixed;
+import io.reactivelock.fencing.r2dbc.InitializingFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlServer;
@@ -21,7 +21,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * One database of a MySQL or MariaDB server for all tests of the tools.
+ * The MySQL or MariaDB database that all tests of the tools share.
  *
  * @param user an ordinary user with all rights on the database
  * @param root the user that sees the transactions of other sessions
@@ -76,7 +76,7 @@ record MySqlToolDatabase(MySqlDatabase user, MySqlDatabase root, Function<MySqlD
 
     /** Returns a wrapper that runs a statement on each new connection. */
     ConnectionFactory starting(String sql) {
-        return new Fixed(factory(), sql);
+        return new InitializingFactory(factory(), sql);
     }
 
     @Override
@@ -132,7 +132,7 @@ record MySqlToolDatabase(MySqlDatabase user, MySqlDatabase root, Function<MySqlD
         awaitTransactions("TRUE", 0);
     }
 
-    /** Pauses before each look, so that no look returns the list of an earlier one. */
+    /** Pauses before each query, so that no query returns the cached list of an earlier query. */
     private void awaitTransactions(String condition, long expected) {
         String sql = "SELECT COUNT(*) FROM information_schema.INNODB_TRX JOIN information_schema.PROCESSLIST"
                 + " ON ID = trx_mysql_thread_id WHERE DB = '" + user.name() + "' AND " + condition;

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** All cases of the tools on one MySQL or MariaDB server with one driver. */
+/**
+ * The tests of {@code Once}, {@code TransactionLock}, {@code RowLock} and {@code VersionedWrite} for one MySQL or
+ * MariaDB server and one driver.
+ */
 abstract class MySqlToolsContract {
     abstract MySqlToolDatabase database();
 
@@ -53,7 +56,7 @@ abstract class MySqlToolsContract {
 
         @Test
         @DisplayName("T8: at REPEATABLE READ no update is lost, and the conflict names the snapshot")
-        void aConflictInASnapshot() {
+        void losesNoUpdateAtRepeatableRead() {
             insertAccount();
             Connection theirs = begin("REPEATABLE READ");
             read(theirs).block(PATIENCE);

@@ -71,7 +71,7 @@ class MySqlToolsTest extends MySqlToolsContract {
                 .isEqualTo("first");
     }
 
-    /** A user's program, for a class loader of its own. */
+    /** A user's program that calls every tool, to be run in a separate class loader. */
     public static final class EveryTool {
         private EveryTool() {}
 

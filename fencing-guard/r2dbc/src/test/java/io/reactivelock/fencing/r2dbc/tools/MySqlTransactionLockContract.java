@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The lock of names on MySQL: the shared cases, and those of its table and its snapshots. */
+/** {@code TransactionLock} on MySQL: the shared tests, and tests of its table and of snapshots. */
 abstract class MySqlTransactionLockContract extends TransactionLockContract {
     private final MySqlToolDatabase mysql;
 
@@ -128,7 +128,7 @@ abstract class MySqlTransactionLockContract extends TransactionLockContract {
     }
 
     @Test
-    @DisplayName("A lock and an operation each need at most four queries, with one of the work")
+    @DisplayName("A lock and an operation each need at most four queries, including the work's query")
     void needsFourQueries() {
         insertAccount();
         ConnectionPool one = Database.pool(database.factory(), 1);
@@ -154,7 +154,7 @@ abstract class MySqlTransactionLockContract extends TransactionLockContract {
     }
 
     @Test
-    @DisplayName("T3: the lock timeout overrides a shorter one of the session, which the work keeps")
+    @DisplayName("T3: the lock timeout overrides a shorter session timeout, which the work keeps")
     void overridesAShorterTimeout() {
         Connection holder = begin();
         locks.lock(holder, name).block(PATIENCE);
@@ -187,7 +187,7 @@ abstract class MySqlTransactionLockContract extends TransactionLockContract {
 
     @Test
     @DisplayName("T1: another program takes the same lock with the statement of the manual")
-    void theSlotIsTheStatedHash() {
+    void locksTheSlotThatTheManualDocuments() {
         Connection holder = begin();
         Database.run(
                         holder,

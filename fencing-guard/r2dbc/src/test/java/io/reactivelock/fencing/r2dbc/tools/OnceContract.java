@@ -30,7 +30,7 @@ abstract class OnceContract extends ToolScenarios {
     abstract void insertDayOldIds(String consumer, int count);
 
     @Test
-    void inTheCallersTransactionItIsDoneWithThat() { // T6
+    void theIdRollsBackWithTheCallersTransaction() { // T6
         Connection theirs = begin();
         assertThat(once.run(theirs, "message", it -> Mono.just("done")).block(PATIENCE))
                 .isEqualTo("done");
@@ -42,7 +42,7 @@ abstract class OnceContract extends ToolScenarios {
     }
 
     @Test
-    void aFirstTryThatTakesTooLongIsTransient() { // T3
+    void reportsATimeoutBehindARunningAttemptAsTransient() { // T3
         Connection first = begin();
         long before = database.lockTimeoutMillis(first);
         assertThat(once.run(first, "message", it -> Mono.just("at work")).block(PATIENCE))
@@ -55,7 +55,7 @@ abstract class OnceContract extends ToolScenarios {
     }
 
     @Test
-    @DisplayName("T10: only the wait for a running attempt reports it, and its limit does not apply to the work")
+    @DisplayName("T10: only the wait for an id reports a running attempt, and maxWait does not limit the work")
     void tellsARunningAttemptFromOtherFailures() {
         insertAccount();
         Connection first = begin();
@@ -86,7 +86,7 @@ abstract class OnceContract extends ToolScenarios {
     }
 
     @Test
-    @DisplayName("R1: an attempt that begins again can lose its id to a waiting one, and then commits nothing")
+    @DisplayName("R1: a restarted attempt can lose its id to a waiting attempt, and then commits nothing")
     void aRestartKeepsOneEffect() {
         insertAccount();
         SqlOnce<Connection> requests = new SqlOnce<>(R2dbcPool.transactions(pool, PATIENT), name, false);

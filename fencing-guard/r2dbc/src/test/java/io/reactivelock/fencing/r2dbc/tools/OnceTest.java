@@ -24,7 +24,7 @@ class OnceTest extends OnceContract {
     }
 
     @Test
-    void whatIsOldIsForgottenInBatches() { // T7
+    void forgetsOldIdsInBatches() { // T7
         Once.create(pool, name).run("young", it -> Mono.empty()).block(PATIENCE);
         insertDayOldIds(name, 2_100);
 

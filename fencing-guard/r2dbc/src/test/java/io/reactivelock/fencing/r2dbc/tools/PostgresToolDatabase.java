@@ -5,7 +5,7 @@ import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.Database;
-import io.reactivelock.fencing.r2dbc.Fixed;
+import io.reactivelock.fencing.r2dbc.InitializingFactory;
 import io.reactivelock.testservers.PostgresServer;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -42,7 +42,7 @@ record PostgresToolDatabase(Database database) implements ToolDatabase {
 
     @Override
     public ConnectionFactory serializable() {
-        return new Fixed(factory(), "default_transaction_isolation", "serializable");
+        return new InitializingFactory(factory(), "default_transaction_isolation", "serializable");
     }
 
     @Override

@@ -29,7 +29,7 @@ abstract class RowLockContract extends ToolScenarios {
     }
 
     @Test
-    void oneAtATimeOnWhatTheLastHolderCommitted() { // T1
+    void holdersRunInTurnAndReadTheLastCommittedRow() { // T1
         insertAccount();
 
         Flux.range(0, 100)
@@ -41,14 +41,14 @@ abstract class RowLockContract extends ToolScenarios {
     }
 
     @Test
-    void withoutARowThereIsNoWork() {
+    void runsNoWorkIfNoRowMatches() {
         assertThat(withAccount(rows, select, (it, amount) -> Mono.just("worked"))
                         .blockOptional(PATIENCE))
                 .isEmpty();
     }
 
     @Test
-    void theWaitHasAnEndAndNowaitHasNone() { // T3
+    void reportsALockTimeoutAndNowaitAsTransient() { // T3
         insertAccount();
         Connection holder = begin();
         lock(holder, select).block(PATIENCE);
@@ -70,7 +70,7 @@ abstract class RowLockContract extends ToolScenarios {
     }
 
     @Test
-    void everyJobIsTakenByOne() { // T2
+    void skipLockedGivesEachRowToOneWorker() { // T2
         database.execute(IntStream.range(0, 30)
                 .mapToObj(i -> "('" + name + i + "', 1, 0)")
                 .collect(Collectors.joining(",", "INSERT INTO account VALUES ", "")));
@@ -136,7 +136,7 @@ abstract class RowLockContract extends ToolScenarios {
     }
 
     @Test
-    void aWrongTypeInTheRowFunctionIsNoLostConnection() {
+    void passesOnATypeErrorOfTheRowFunction() {
         insertAccount();
 
         Outcome.of(rows.withRows(
@@ -146,7 +146,7 @@ abstract class RowLockContract extends ToolScenarios {
     }
 
     @Test
-    void errorsOfTheSelectAreTheDrivers() {
+    void passesOnErrorsOfTheSelectAndRequiresALockingClause() {
         Outcome.of(withAccount(rows, select.replace("amount", "nothing"), (it, amount) -> Mono.empty()))
                 .expectError(R2dbcBadGrammarException.class)
                 .verify(PATIENCE);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
-/** Why there is no tool for {@code pg_advisory_lock}: what the page about one database says of it. */
+/** Proves the hazards of {@code pg_advisory_lock} that the manual names as the reason to offer no tool for it. */
 class SessionLocksTest extends ToolScenarios {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -27,22 +27,22 @@ class SessionLocksTest extends ToolScenarios {
     }
 
     @Test
-    void itIsReentrantAndAPoolKeepsIt() {
+    void aSessionLockIsReentrantAndOutlivesTheReturnToThePool() {
         Connection first = Objects.requireNonNull(one.create().block(PATIENCE));
-        assertThat(tries(first)).isTrue();
-        assertThat(tries(first)).isTrue();
+        assertThat(tryLock(first)).isTrue();
+        assertThat(tryLock(first)).isTrue();
         Database.close(first);
 
-        assertThat(tries(other)).isFalse();
+        assertThat(tryLock(other)).isFalse();
         Connection next = Objects.requireNonNull(one.create().block(PATIENCE));
-        assertThat(tries(next)).isTrue();
+        assertThat(tryLock(next)).isTrue();
         Database.close(next);
         one.close().block(PATIENCE);
     }
 
     @Test
-    void aCancelledWaiterGetsIt() {
-        assertThat(tries(other)).isTrue();
+    void aCancelledWaiterStillGetsTheSessionLock() {
+        assertThat(tryLock(other)).isTrue();
         Connection session = Objects.requireNonNull(one.create().block(PATIENCE));
         Disposable waiting = Database.run(session, "DO 'BEGIN PERFORM pg_advisory_lock(" + key + "); END'")
                 .subscribe();
@@ -52,12 +52,12 @@ class SessionLocksTest extends ToolScenarios {
         Database.run(other, "SELECT pg_advisory_unlock(" + key + ")").block(PATIENCE);
 
         awaitWaiting(0);
-        assertThat(tries(other)).isFalse();
+        assertThat(tryLock(other)).isFalse();
         Database.close(session);
         one.close().block(PATIENCE);
     }
 
-    private boolean tries(Connection connection) {
+    private boolean tryLock(Connection connection) {
         return Objects.requireNonNull(
                         Mono.from(Database.query(connection, "SELECT pg_try_advisory_lock(" + key + ")::int::bigint"))
                                 .block(PATIENCE))

@@ -17,7 +17,7 @@ interface ToolDatabase {
 
     ConnectionFactory factory(String host, int port);
 
-    /** Returns connections whose sessions use SERIALIZABLE by default. */
+    /** Returns connections that use SERIALIZABLE by default. */
     ConnectionFactory serializable();
 
     void execute(String sql);

@@ -20,12 +20,12 @@ import org.junit.jupiter.api.AfterEach;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** What the tests of the tools share: a database, a pool, and a look at what is left on the server. */
+/** The base of the tests of the tools: a database, a pool, and a check that each test leaves no transaction open. */
 abstract class ToolScenarios {
     static final FencingGuardOptions HASTY =
             FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(10));
 
-    /** Longer than the patience of a test. */
+    /** Timeouts that are too long to end a wait in these tests. */
     static final FencingGuardOptions PATIENT =
             FencingGuardOptions.defaults().replyTimeout(Duration.ofMinutes(2)).lockTimeout(Duration.ofMinutes(1));
 
@@ -43,11 +43,11 @@ abstract class ToolScenarios {
     void leavesNothingBehind() { // G7, T4
         Database.close(sessions.toArray(new Connection[0]));
         awaitNoneAcquired();
-        nobodyIsAtWork();
+        awaitIdleServer();
         pool.close().block(PATIENCE);
     }
 
-    void nobodyIsAtWork() {
+    void awaitIdleServer() {
         database.awaitIdle();
     }
 
@@ -67,7 +67,7 @@ abstract class ToolScenarios {
         return metrics.acquiredSize() + metrics.pendingAcquireSize();
     }
 
-    /** A session with a transaction open, which ends with the test. */
+    /** Returns a connection with an open transaction. The connection closes after the test. */
     Connection begin(String isolation) {
         Connection connection = database.begin(isolation);
         sessions.add(connection);
@@ -99,7 +99,7 @@ abstract class ToolScenarios {
         return Database.run(connection, "UPDATE account SET amount = " + amount + " WHERE id = '" + name + "'");
     }
 
-    /** Reads and writes as who has never heard of a lost update. */
+    /** Reads and writes in two steps, which loses updates without a lock. */
     Mono<Void> increment(Connection connection) {
         return read(connection).flatMap(amount -> set(connection, amount + 1));
     }

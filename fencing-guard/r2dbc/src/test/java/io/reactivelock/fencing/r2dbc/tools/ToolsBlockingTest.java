@@ -28,9 +28,9 @@ class ToolsBlockingTest implements BlockingCanary {
         RowLock rows = RowLock.create(pool);
         VersionedWrite writes = VersionedWrite.create(pool);
 
-        Mono<Long> life = Mono.defer(() -> locks.withLock(
+        Mono<Long> calls = Mono.defer(() -> locks.withLock(
                         "name",
-                        // while it waits, and is cancelled there
+                        // The inner call waits for the lock, and is cancelled during that wait.
                         held -> locks.withLock(List.of("other", "another"), it -> Mono.just(1))
                                 .then(TransactionLock.create(pool, ToolScenarios.PATIENT)
                                         .withLock("name", it -> Mono.just(1))
@@ -46,7 +46,7 @@ class ToolsBlockingTest implements BlockingCanary {
                 .then(writes.write(
                         it -> Mono.just(new Versioned<>(1, 1L)), value -> value + 1, (it, changed) -> Mono.just(1L))));
 
-        assertThat(life.subscribeOn(Schedulers.parallel()).block(PATIENCE)).isEqualTo(2);
+        assertThat(calls.subscribeOn(Schedulers.parallel()).block(PATIENCE)).isEqualTo(2);
         pool.close().block(PATIENCE);
     }
 }

@@ -24,7 +24,7 @@ abstract class TransactionLockContract extends ToolScenarios {
     }
 
     @Test
-    void oneAtATimeAndWhatIsReadIsWhatTheLastHolderCommitted() { // T1
+    void holdersRunInTurnAndReadTheLastCommit() { // T1
         insertAccount();
 
         Flux.range(0, 100)
@@ -36,7 +36,7 @@ abstract class TransactionLockContract extends ToolScenarios {
     }
 
     @Test
-    void severalNamesInAnyOrderAndInTheSessionsOfAStrictRole() { // T1, T5
+    void locksSeveralNamesInAnyOrderInSerializableSessions() { // T1, T5
         insertAccount();
         ConnectionPool serializable = Database.pool(database.serializable(), 4);
         TransactionLock strict = TransactionLock.create(serializable);
@@ -70,7 +70,7 @@ abstract class TransactionLockContract extends ToolScenarios {
     }
 
     @Test
-    void theServerEndsTheWaitAndTheTimeoutIsAsItWas() { // T3
+    void endsTheWaitAtTheLockTimeoutAndRestoresTheSessionsTimeout() { // T3
         Connection holder = begin();
         Connection joined = begin();
         locks.lock(holder, name).block(PATIENCE);
@@ -99,7 +99,7 @@ abstract class TransactionLockContract extends ToolScenarios {
 
         waiting.dispose();
 
-        // while the lock is still held
+        // The waiter leaves while the holder still has the lock.
         awaitWaiting(0);
         awaitNoneAcquired();
         assertThat(worked).isFalse();
@@ -108,7 +108,7 @@ abstract class TransactionLockContract extends ToolScenarios {
     }
 
     @Test
-    void inAutoCommitItIsRefused() { // T1
+    void rejectsALockInAutoCommit() { // T1
         Connection alone = database.connect();
         Outcome.of(locks.lock(alone, name))
                 .expectErrorSatisfies(e -> {
@@ -143,7 +143,7 @@ abstract class TransactionLockContract extends ToolScenarios {
                         locks.lock(two, "a" + name)
                                 .thenReturn(true)
                                 .onErrorResume(e -> onlyTransient(e)
-                                        // the other one waits for this transaction
+                                        // The rollback lets the other transaction continue.
                                         .delayUntil(failed -> Database.run(two, "ROLLBACK"))))
                 .map(both -> List.of(both.getT1(), both.getT2()))
                 .block(PATIENCE);
@@ -167,7 +167,7 @@ abstract class TransactionLockContract extends ToolScenarios {
     }
 
     @Test
-    void badNamesThrowAtOnce() {
+    void rejectsBadNamesAtCallTime() {
         assertThatThrownBy(() -> locks.withLock("", it -> Mono.empty())).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> locks.withLock(List.of(), it -> Mono.empty()))
                 .isInstanceOf(IllegalArgumentException.class);

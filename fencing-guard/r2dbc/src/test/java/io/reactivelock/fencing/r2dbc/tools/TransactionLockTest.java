@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.r2dbc.Database;
-import io.reactivelock.fencing.r2dbc.Fixed;
+import io.reactivelock.fencing.r2dbc.InitializingFactory;
 import io.reactivelock.fencing.r2dbc.Outcome;
 import io.reactivelock.testservers.PostgresExtension;
 import java.util.List;
@@ -30,19 +30,20 @@ class TransactionLockTest extends TransactionLockContract {
         assertThat(locks.tryLock(begin(), name + ":free", name + ":free too", name)
                         .block(PATIENCE))
                 .isFalse();
-        // the transaction goes on, without any of them
+        // The caller's transaction stays open, and holds none of the names.
         assertThat(locks.tryWithLock(List.of(name + ":free", name + ":free too"), it -> Mono.just("worked"))
                         .block(PATIENCE))
                 .isEqualTo("worked");
     }
 
     @Test
-    void aServersLongerIdleTimeoutDoesNotCount() { // T3
-        TransactionLock ofADay =
-                TransactionLock.create(new Fixed(database.factory(), "idle_in_transaction_session_timeout", "1d"));
+    void overridesALongerIdleTimeoutOfTheServer() { // T3
+        TransactionLock withLongTimeout = TransactionLock.create(
+                new InitializingFactory(database.factory(), "idle_in_transaction_session_timeout", "1d"));
         String idle = "SELECT setting::bigint FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
 
-        assertThat(ofADay.withLock(
+        assertThat(withLongTimeout
+                        .withLock(
                                 name,
                                 connection -> Database.query(connection, idle).single())
                         .block(PATIENCE))
@@ -50,7 +51,7 @@ class TransactionLockTest extends TransactionLockContract {
     }
 
     @Test
-    void inTransactionsThatDoNotSeeWhatWasCommittedItIsRefused() { // T1
+    void rejectsALockAboveReadCommitted() { // T1
         for (String isolation : List.of("REPEATABLE READ", "SERIALIZABLE")) {
             Outcome.of(locks.lock(begin(isolation), name))
                     .expectErrorSatisfies(e -> {
@@ -63,7 +64,7 @@ class TransactionLockTest extends TransactionLockContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"COMMIT", "ROLLBACK; BEGIN", "COMMIT; BEGIN"})
-    void workThatEndsTheTransactionIsToldSo(String end) { // E5
+    void failsWorkThatEndsTheTransaction(String end) { // E5
         insertAccount();
 
         Outcome.of(locks.withLock(
@@ -86,12 +87,12 @@ class TransactionLockTest extends TransactionLockContract {
     }
 
     @Test
-    void theNumberOfANameIsTheStatedHash() { // T1
+    void theKeyOfANameIsTheDocumentedHash() { // T1
         assertThat(TransactionLock.key("order:\u20ac"))
                 .isEqualTo(
                         database.number("SELECT ('x' || left(encode(sha256(convert_to('order:\u20ac', 'UTF8')), 'hex'),"
                                 + " 16))::bit(64)::bigint"));
-        // also the one that no number of SQL can be written as
+        // Long.MIN_VALUE is a valid key too, although SQL has no bigint literal for it.
         assertThat(new AdvisoryLocks("lock", List.of(Long.MIN_VALUE, -1L, Long.MAX_VALUE)).trying())
                 .satisfies(sql -> database.execute("BEGIN; " + sql + "; COMMIT"));
     }

@@ -20,7 +20,7 @@ abstract class VersionedWriteContract extends ToolScenarios {
     }
 
     @Test
-    void ofManyAtOnceNoneIsLost() { // T8
+    void losesNoneOfManyConcurrentWrites() { // T8
         insertAccount();
         VersionedWrite patient = writes.attempts(1_000, Duration.ofMillis(1), Duration.ofMillis(20));
 
@@ -35,7 +35,7 @@ abstract class VersionedWriteContract extends ToolScenarios {
     }
 
     @Test
-    void aConflictHasBothVersions() { // T8
+    void aConflictNamesTheExpectedAndTheFoundVersion() { // T8
         insertAccount();
         AtomicInteger attempts = new AtomicInteger();
         String overtake = "UPDATE account SET version = version + 2 WHERE id = '" + name + "'";
@@ -57,7 +57,7 @@ abstract class VersionedWriteContract extends ToolScenarios {
     }
 
     @Test
-    void aRowThatIsGoneIsNoneForTheRepeat() { // T8
+    void aDeletedRowYieldsAnEmptyRetryOrAConflictWithoutAVersion() { // T8
         insertAccount();
         String delete = "DELETE FROM account WHERE id = '" + name + "'";
 
@@ -98,7 +98,7 @@ abstract class VersionedWriteContract extends ToolScenarios {
     }
 
     @Test
-    void inTheCallersTransactionItIsTriedOnce() { // T8
+    void commitsWithTheCallersTransaction() { // T8
         insertAccount();
         Connection theirs = begin();
 

@@ -30,7 +30,7 @@ class VersionedWriteTest extends VersionedWriteContract {
                 })
                 .retryWhen(jitter.retry());
 
-        // 100 + 200 + 400 + 400 + 400 at most
+        // The five delays are at most 100 + 200 + 400 + 400 + 400 ms.
         StepVerifier.withVirtualTime(() -> conflict)
                 .thenAwait(Duration.ofMillis(1_500))
                 .expectError(VersionConflictException.class)
@@ -42,7 +42,7 @@ class VersionedWriteTest extends VersionedWriteContract {
     }
 
     @Test
-    void badBoundsThrowAtOnce() {
+    void rejectsBadRetrySettingsAtCallTime() {
         assertThatThrownBy(() -> writes.attempts(0, Duration.ofMillis(1), Duration.ofMillis(1)))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> writes.attempts(1, Duration.ofMillis(2), Duration.ofMillis(1)))

@@ -6,10 +6,10 @@ import io.r2dbc.spi.ConnectionFactoryMetadata;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
-/** Connections that each start with one statement. */
-public record Fixed(ConnectionFactory factory, String sql) implements ConnectionFactory {
+/** Runs one statement on each new connection. */
+public record InitializingFactory(ConnectionFactory factory, String sql) implements ConnectionFactory {
     /** Sets a variable of PostgreSQL. */
-    public Fixed(ConnectionFactory factory, String setting, String value) {
+    public InitializingFactory(ConnectionFactory factory, String setting, String value) {
         this(factory, "SELECT set_config('" + setting + "', '" + value + "', false)");
     }
 
