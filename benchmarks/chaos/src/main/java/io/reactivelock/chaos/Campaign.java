@@ -17,7 +17,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** A run: one topology after the other. */
+/** A chaos run, which tests one topology after the other. */
 final class Campaign {
     private final ChaosPlan plan;
     private final Consumer<String> progress;

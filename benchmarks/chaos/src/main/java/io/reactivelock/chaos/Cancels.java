@@ -12,7 +12,7 @@ final class Cancels {
     private static final Duration INTERVAL = Duration.ofMillis(7);
     private static final int AT_ONCE = 16;
     private static final int NAMES = 48;
-    /** Around the time that a free lock takes, and around the time that a wait takes. */
+    /** The upper bounds of the delay: about the time to acquire a free lock, and about the time of a wait. */
     private static final int[] LATEST_MICROS = {3_000, 30_000};
 
     private static final Duration PATIENCE = Duration.ofSeconds(2);
@@ -23,7 +23,7 @@ final class Cancels {
         this.run = run;
     }
 
-    Mono<Void> carryOut() {
+    Mono<Void> execute() {
         return Load.every(run, INTERVAL, AT_ONCE, Mono.defer(this::once));
     }
 
@@ -45,14 +45,14 @@ final class Cancels {
                         run.history().count(CountedEvent.CANCELS);
                     }
                 });
-        // whoever cancels in whichever moment, a lease that came is released
+        // A lease that has arrived is released, at any moment of the cancel.
         return Mono.usingWhen(acquire, lease -> Mono.<Void>empty(), run::release)
                 .takeUntilOther(moment)
-                .then(answered());
+                .then(awaitPing());
     }
 
-    /** So that cancelled attempts do not pile up, on a busy machine, before those who want their lock. */
-    private Mono<Void> answered() {
+    /** Waits for a ping, so that cancelled attempts do not pile up ahead of real waiters on a busy machine. */
+    private Mono<Void> awaitPing() {
         return run.clients().locks().ping(PATIENCE).onErrorComplete(LockBackendException.class);
     }
 }

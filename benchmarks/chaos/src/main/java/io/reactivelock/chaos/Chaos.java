@@ -15,7 +15,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command. */
+/** The command that starts a chaos run and prints its report. */
 @Command(
         name = "run",
         sortOptions = false,
@@ -50,7 +50,7 @@ final class Chaos implements Callable<Integer> {
             paramLabel = "T",
             split = ",",
             description = "where the locks are, tested one after the other: ${COMPLETION-CANDIDATES}"
-                    + " (all whose server is installed)")
+                    + " (all with an installed server)")
     private List<ChaosTopology> topologies = Stream.of(ChaosTopology.values())
             .filter(topology -> topology.missing().isEmpty())
             .toList();

@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A pool of connections, and statements outside of the guard. Every wait is bounded, for replies get lost here. */
+/** A connection pool for statements outside the guard. Every wait has a limit, because faults lose replies. */
 final class ChaosDatabase implements Statements {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
@@ -89,8 +89,8 @@ final class ChaosDatabase implements Statements {
     }
 
     /**
-     * Works on a connection. A cancel ends the wait and not the work: one that met the pool's grant half-way would
-     * leave the connection with nobody. One whose reply does not come is closed below the pool, which then drops it.
+     * Runs work on a pooled connection. A cancel ends only the wait, because it could race with the pool's delivery of
+     * the connection and leak it. After a reply timeout, the driver's connection is closed, and the pool drops it.
      */
     private <T> Mono<T> use(Function<Connection, Mono<T>> work) {
         return Mono.fromFuture(

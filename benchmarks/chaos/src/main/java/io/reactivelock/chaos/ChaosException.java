@@ -1,6 +1,6 @@
 package io.reactivelock.chaos;
 
-/** The run cannot begin, or cannot go on; the message is a sentence for the user. */
+/** A failure that stops the run. The message is a sentence for the user. */
 final class ChaosException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

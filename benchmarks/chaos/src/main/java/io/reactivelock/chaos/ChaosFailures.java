@@ -14,13 +14,13 @@ import java.util.concurrent.TimeoutException;
 final class ChaosFailures {
     private ChaosFailures() {}
 
-    /** Whether the guard promises that the write had no effect. */
+    /** Returns whether the guard promises that the write had no effect. */
     static boolean hadNoEffect(Throwable failure) {
         return failure instanceof StaleTokenException
                 || (failure instanceof FencingGuardException guard && !guard.isOutcomeUnknown());
     }
 
-    /** Whether faults of servers and networks explain it. */
+    /** Returns whether a fault of a server or of the network explains the failure. */
     static boolean isExpected(Throwable failure) {
         // usingWhen wraps the failure of a connection's return
         Throwable cause = failure.getCause();
@@ -32,7 +32,7 @@ final class ChaosFailures {
                 || failure instanceof R2dbcException
                 || failure instanceof DatabaseException
                 || failure instanceof VertxException
-                // Vert.x and r2dbc-mysql pass on the failure of a socket as it is
+                // Vert.x and r2dbc-mysql pass on a socket's failure unwrapped
                 || failure instanceof IOException
                 || failure instanceof TimeoutException;
     }

@@ -7,12 +7,12 @@ import java.util.List;
 /**
  * The options of a run, and the bounds below which it is void.
  *
- * @param time how long the whole run takes, divided evenly among the topologies
- * @param seed of all choices; times are the machine's, so a run is not repeated exactly
- * @param processes how many workers
- * @param topologies where the locks are, one after the other
- * @param minRate checked operations a second, over the whole run
- * @param minKinds how many kinds of faults
+ * @param time the duration of the whole run, divided evenly among the topologies
+ * @param seed the seed of all random choices; timing still varies, so a run does not repeat exactly
+ * @param processes the number of workers
+ * @param topologies the lock stores, tested one after the other
+ * @param minRate the fewest checked operations per second, over the whole run
+ * @param minKinds the fewest kinds of faults
  */
 record ChaosPlan(Duration time, long seed, int processes, List<ChaosTopology> topologies, int minRate, int minKinds) {
     private static final int MAX_MINUTES = 24 * 60;
@@ -43,7 +43,9 @@ record ChaosPlan(Duration time, long seed, int processes, List<ChaosTopology> to
         return time.dividedBy(topologies.size());
     }
 
-    /** Long enough for a worker's pause and what follows, short enough that each topology sees all kinds of spans. */
+    /**
+     * Returns a span length that fits a worker's pause and its effects, and lets each topology see every fault profile.
+     */
     Duration timeOfSpan() {
         Duration quarter = timeOfTopology().dividedBy(4);
         if (quarter.compareTo(SHORTEST_SPAN) < 0) {

@@ -11,29 +11,29 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * The result of a run. The components are the keys of the JSON object.
  *
- * @param minutes how long it took
- * @param operations how many operations were in checked histories
- * @param faults how many faults were injected
- * @param faultKinds how many kinds of faults were injected
+ * @param minutes the duration of the run
+ * @param operations the number of operations in checked histories
+ * @param faults the number of injected faults
+ * @param faultKinds the number of injected kinds of faults
  * @param staleAttempted writes with a token that the worker knew to be superseded
- * @param staleAccepted how many of these were accepted
- * @param lostUpdates acknowledged writes that the next one overwrote unread, on guarded resources
- * @param lostUpdatesUnguarded the same with the lock alone
- * @param lostUpdatesCheckThenWrite the same with a check of the fence before the write
- * @param lostUpdatesNoAdvance the same with a guard that sees the token only at the write
+ * @param staleAccepted stale writes that were accepted
+ * @param lostUpdates acknowledged writes that the next write overwrote unread, on guarded resources
+ * @param lostUpdatesUnguarded lost updates with the lock alone
+ * @param lostUpdatesCheckThenWrite lost updates with a check of the fence before the write
+ * @param lostUpdatesNoAdvance lost updates with a guard that sees the token only at the write
  * @param transactionsR2dbc acknowledged transactions over R2DBC
- * @param transactionsVertx the same over Vert.x
+ * @param transactionsVertx acknowledged transactions over Vert.x
  * @param lateAttempted writes on the connection of a guarded transaction that had ended
  * @param partialTransactions guarded transactions of which the database has only a part
- * @param partialTransactionsLateStatements the same with a connection that accepts statements after the transaction
+ * @param partialTransactionsLateStatements partial transactions of the control that accepts late statements
  * @param duplicateTokensAccepted accepted writes of two holders with the same token
  * @param orphanLocks locks that stayed taken without a holder
  * @param beliefOverlaps how often two holders believed at the same time that they held a lock
  * @param unknown writes with an unknown outcome
  * @param isVoid whether the run proves nothing
- * @param voidBecause the reasons
+ * @param voidBecause the reasons why the run is void
  * @param notInjected the kinds of faults that this machine cannot inject, and why
- * @param faultsMissed how often a fault was not injected, for its target was gone or taken
+ * @param faultsMissed how often a fault was not injected, because its target was gone or busy
  */
 record ChaosReport(
         double minutes,
@@ -144,7 +144,7 @@ record ChaosReport(
                 reasons);
     }
 
-    /** Whether no rule was broken. */
+    /** Returns whether the run broke no rule. */
     boolean isClean() {
         return historyViolations == 0 && staleAccepted == 0 && renewalsAfterRelease == 0;
     }

@@ -84,7 +84,7 @@ record ChaosSql(
         return url.startsWith("r2dbc:postgresql:") ? POSTGRES : MYSQL;
     }
 
-    /** Translates a statement whose parameters are numbered in their order. */
+    /** Translates a statement with parameters that are numbered in order. */
     String translate(String sql) {
         return numbered ? sql : sql.replaceAll("\\$\\d", "?");
     }

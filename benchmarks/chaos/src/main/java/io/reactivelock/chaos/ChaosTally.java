@@ -29,8 +29,8 @@ final class ChaosTally {
     private long partialOfControl;
     private long workersReplaced;
 
-    /** Adds what a worker recorded. */
-    synchronized void saw(HistoryEntry entry, FaultProfile profile) {
+    /** Adds an entry of a worker's history. */
+    synchronized void addEntry(HistoryEntry entry, FaultProfile profile) {
         if (entry instanceof HistoryEntry.Granted) {
             grants++;
         } else if (entry instanceof HistoryEntry.Acknowledged) {
@@ -52,13 +52,11 @@ final class ChaosTally {
         impossible.putAll(kinds);
     }
 
-    /**
-     * @param where the span and the faults in force
-     */
+    /** @param where describes the span and its active faults */
     synchronized void broken(Violation violation, String where) {
         broken.merge(violation.rule(), 1L, Long::sum);
         if (violations.size() < SHOWN) {
-            violations.add(violation.rule() + ": " + violation.what() + " (" + where + ")");
+            violations.add(violation.rule() + ": " + violation.description() + " (" + where + ")");
         }
     }
 
@@ -132,7 +130,7 @@ final class ChaosTally {
         return new TreeMap<>(missedFaults);
     }
 
-    /** The kinds of faults that no topology of the run could have. */
+    /** Returns the kinds of faults that no topology of the run could inject. */
     synchronized Map<String, String> impossible() {
         Map<String, String> never = new TreeMap<>(impossible);
         never.keySet().removeAll(faults.keySet());

@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The main class of a worker process. Reads orders from standard input, one per line: an {@link Order}, or {@link #END}, which it
- * answers with a line when all has ended and the history is closed. It ends with its input, so it never outlives its parent.
+ * The main class of a worker process. It reads one {@link Order} or {@link #END} per line from standard input. It
+ * answers {@link #END} once its work has ended and its history is closed. It exits when the input ends, so it never
+ * outlives its parent.
  */
 final class ChaosWorker {
     /** The order to end the span, and the answer that it has ended. */
     static final String END = "end";
 
-    /** Printed when it can take orders. */
+    /** The line that a worker prints when it is ready for orders. */
     static final String READY = "ready";
 
     private static final int OPS_OF_A_PROCESS = 40;
@@ -29,7 +30,7 @@ final class ChaosWorker {
     private final AtomicLong ops;
     private @Nullable Span span;
 
-    /** The span that runs. */
+    /** The current span. */
     private record Span(SpanRun run, History history, Mono<Void> done) {}
 
     private ChaosWorker(WorkerSetting setting) {
@@ -50,7 +51,7 @@ final class ChaosWorker {
                 worker.begin(Order.read(line));
             }
         }
-        // nothing that this process still does could matter to anyone
+        // The parent is gone or done, so no remaining work matters.
         Runtime.getRuntime().halt(0);
     }
 
@@ -58,7 +59,7 @@ final class ChaosWorker {
         History history = History.create(Path.of(order.file()));
         clients.countIn(history);
         SpanRun run = new SpanRun(clients, history, order.span(), random, ops);
-        Mono<Void> done = new Load(run).carryOut().cache();
+        Mono<Void> done = new Load(run).execute().cache();
         done.subscribe(ended -> {}, Throwable::printStackTrace);
         span = new Span(run, history, done);
     }

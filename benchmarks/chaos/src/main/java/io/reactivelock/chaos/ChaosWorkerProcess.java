@@ -14,10 +14,10 @@ import reactor.core.publisher.Mono;
 
 /** The parent's side of one {@link ChaosWorker}. Safe for use by several threads. */
 final class ChaosWorkerProcess implements AutoCloseable {
-    /** Stands early on the command line, so that a list of processes shows it. */
+    /** A marker early on the command line that identifies a worker in a process list. */
     static final String MARK = "-Dreactivelock.chaos.worker=";
 
-    /** Kills the process, stopped or not, when its own input ends: this JVM closed it, or died. */
+    /** A script that kills the worker, even a stopped worker, when this JVM closes the script's input or dies. */
     private static final String SENTRY = "trap '' INT HUP TERM; cat > /dev/null; kill -KILL \"$1\"";
 
     private final Process process;
@@ -81,7 +81,7 @@ final class ChaosWorkerProcess implements AutoCloseable {
         send(order.text());
     }
 
-    /** Completes when the worker has ended its span; errors if it dies before. */
+    /** Completes when the worker has ended its span, and fails if the worker dies first. */
     Mono<Void> end() {
         return Mono.defer(() -> {
             CompletableFuture<Void> answer = ended;
@@ -108,7 +108,7 @@ final class ChaosWorkerProcess implements AutoCloseable {
                 switch (line) {
                     case ChaosWorker.READY -> ready.complete(null);
                     case ChaosWorker.END -> ended.complete(null);
-                    default -> System.err.println(line); // a word of the JVM itself
+                    default -> System.err.println(line); // output of the worker's JVM
                 }
             }
             ready.completeExceptionally(new ChaosException("A worker died at its start."));
@@ -117,10 +117,10 @@ final class ChaosWorkerProcess implements AutoCloseable {
         }
     }
 
-    /** Kills the process, even a stopped one. Idempotent. */
+    /** Kills the process, even if it is stopped. Idempotent. */
     @Override
     public void close() {
-        // first: when the process is gone, its id may be another's
+        // The sentry ends first, because another process can reuse the worker's id.
         sentry.destroyForcibly();
         process.destroyForcibly();
         process.onExit().join();

@@ -7,14 +7,14 @@ import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 /**
- * Two holders of one lock, the first of which writes too late: it has read, its lease ends, the second one reads, and
- * only then both write, the first one first. As if its thread was stopped at the worst point, in every round. Where the
- * protection lets its write through, an update is lost, unless a fault ends the round. Nobody else wants the lock, so
- * no luck is needed. With {@link WriteProtection#LATE_STATEMENTS}, the second one leaves a part of a transaction.
+ * Forces a late write in every round. The first holder reads, its lease ends, the second holder reads, and then both
+ * write, in that order. If the protection accepts the first holder's write, an update is lost, unless a fault ends the
+ * round. No other client wants the lock, so the result needs no luck. With {@link WriteProtection#LATE_STATEMENTS}, the
+ * second holder leaves a partial transaction.
  */
 final class Control {
     private static final Duration SHORT_LEASE_TIME = Duration.ofMillis(300);
-    /** Lower than that of any grant. */
+    /** A token below that of any grant. */
     private static final FencingToken LOWEST = new FencingToken(1, new Holder(0, 0));
 
     private final SpanRun run;
@@ -48,7 +48,7 @@ final class Control {
         });
     }
 
-    /** Whoever does not advance needs a fence that is there. */
+    /** Creates the resource. A holder that does not advance also needs an existing fence. */
     private Mono<Void> create(String resource) {
         Mono<Void> created = Table.create(run.clients().database(), resource);
         return protection == WriteProtection.NO_ADVANCE
@@ -56,7 +56,7 @@ final class Control {
                 : created;
     }
 
-    /** All that comes before the pause. */
+    /** Runs a holder's steps before its pause, and returns the sequence number that it has read. */
     private Mono<Long> read(RecordedHold hold) {
         return switch (protection) {
             case GUARDED, LATE_STATEMENTS -> hold.advance().then(hold.read());

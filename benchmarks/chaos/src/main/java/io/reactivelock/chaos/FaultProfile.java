@@ -3,7 +3,7 @@ package io.reactivelock.chaos;
 import io.reactivelock.chaos.fault.RelaxedGuarantee;
 import java.util.Set;
 
-/** Which faults may be injected in a span. The fewer guarantees a profile relaxes, the more the span is checked for. */
+/** The faults that a span may inject. The fewer guarantees a profile relaxes, the more rules the checker applies. */
 enum FaultProfile {
     /** Servers and networks fail. */
     CALM,

@@ -41,7 +41,7 @@ final class GuardedWrite {
     }
 
     /** Writes in either form, and records the outcome. */
-    Mono<Void> carryOut() {
+    Mono<Void> execute() {
         return run.random().nextBoolean()
                 ? record(Table.singleOp(number), inOneStatement())
                 : record(Table.transactionOp(number), inTransaction());
@@ -71,7 +71,7 @@ final class GuardedWrite {
                 resource, token, translate(Table.WRITE), Table.write(resource, token, seqRead, Table.singleOp(number)));
     }
 
-    /** Works for a holder that has not advanced, too. */
+    /** Writes in a transaction, which also works for a holder that has not advanced. */
     Mono<Long> inTransaction() {
         Mono<Void> payment =
                 run.clients().payments().pay(run.random().nextInt(ONE_SLOW_OF) == 0 ? SLOW_PAYMENT : QUICK_PAYMENT);
@@ -88,9 +88,9 @@ final class GuardedWrite {
 
     /**
      * Runs work with a fallback: it gives up on a slow payment, withdraws its order and commits. The payment's branch
-     * lives on, and sends its statements after the transaction has ended. They must have no effect.
+     * keeps running, and sends its statements after the transaction has ended. They must have no effect.
      *
-     * @param lateConnection chooses their connection, given the one of the work
+     * @param lateConnection maps the work's connection to the connection for the late statements
      */
     Mono<Void> withFallback(UnaryOperator<Statements> lateConnection) {
         Mono<Void> payment = run.clients().payments().pay(SLOW_PAYMENT).cache();

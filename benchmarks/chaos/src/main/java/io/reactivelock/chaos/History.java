@@ -16,8 +16,8 @@ import reactor.core.Disposable;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Where a worker writes down what it saw in one span. What was flushed survives the kill of the process, for the file is in the
- * kernel's hands by then; an acknowledgement that was not is one that nobody knows of. Safe for use by several threads.
+ * The file in which a worker records the events of one span. Flushed entries survive a kill of the process. The checker
+ * treats a write with an unflushed acknowledgement as unknown. Safe for use by several threads.
  */
 final class History implements AutoCloseable {
     private static final Duration FLUSH_INTERVAL = Duration.ofMillis(20);
@@ -48,7 +48,7 @@ final class History implements AutoCloseable {
 
     synchronized void add(HistoryEntry entry) {
         if (closed) {
-            return; // what comes after the span has ended is nobody's
+            return; // an entry after the end of the span belongs to no span
         }
         try {
             entry.writeTo(out);

@@ -6,21 +6,21 @@ import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
 
-/** One event in the history of a worker. Times are {@code System.nanoTime()}, one axis for all JVMs of one Linux host. */
+/** One event in the history of a worker. Times are {@code System.nanoTime()}, which all JVMs of a Linux host share. */
 sealed interface HistoryEntry {
     /**
-     * A lease was handed out.
+     * A lease was granted.
      *
-     * @param asked before the subscription
-     * @param handedOut when the lease arrived
+     * @param asked the time before the subscription
+     * @param handedOut the time when the lease arrived
      */
     record Granted(String resource, FencingToken token, long asked, long handedOut) implements HistoryEntry {}
 
     /**
      * A holder believed that it held the lock.
      *
-     * @param from when the lease arrived
-     * @param until before the last look at the lease that found it valid
+     * @param from the time when the lease arrived
+     * @param until the time before the last check that found the lease valid
      */
     record Believed(String resource, FencingToken token, long from, long until) implements HistoryEntry {}
 
@@ -31,9 +31,9 @@ sealed interface HistoryEntry {
     record Refused(long op, long at) implements HistoryEntry {}
 
     /**
-     * A lease ran out, and its holder heard of it.
+     * A lease expired, and its holder received the signal.
      *
-     * @param nanos from the end of its validity to the signal
+     * @param nanos the time from the end of its validity to the signal
      */
     record LossNoticed(long nanos) implements HistoryEntry {}
 

@@ -9,11 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** Reads what {@link History} wrote. */
+/** Reads the file of a {@link History}. */
 final class HistoryReader {
     private HistoryReader() {}
 
-    /** Reads all entries; the last one may be torn, where the worker was killed. */
+    /** Reads all complete entries. The last entry may be torn if the worker was killed. */
     static void read(Path file, Consumer<HistoryEntry> entries) {
         try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
             while (true) {

@@ -4,9 +4,9 @@ package io.reactivelock.chaos;
 enum HistoryRule {
     /** Tokens never fall along the sequence of writes, and no two holders share a token. */
     TOKENS_IN_ORDER_OF_WRITES,
-    /** Every write had read the one before it. */
+    /** Every write has read the previous write. */
     NO_LOST_UPDATE,
-    /** Every acknowledged write is in the log, once; no refused one is. */
+    /** The log has every acknowledged write once, and no refused write. */
     LOG_AS_ANSWERED,
     /** A transaction leaves all of its rows or none, so no statement takes effect after its transaction. */
     WHOLE_TRANSACTIONS,
@@ -16,7 +16,7 @@ enum HistoryRule {
     ONE_BELIEVER,
     /** A lease is handed out only after the servers, by their own log, have given the lock to its holder. */
     HELD_ON_RECORD,
-    /** A lock that nobody holds any more is free after its lease time. */
+    /** A lock without a holder is free after its lease time. */
     NO_ORPHAN,
     /** A released lease is not renewed. */
     NO_RENEWAL_AFTER_RELEASE,

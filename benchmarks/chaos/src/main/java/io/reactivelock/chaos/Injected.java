@@ -3,12 +3,12 @@ package io.reactivelock.chaos;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fault that was injected. Times are {@code System.nanoTime()}.
+ * One attempt to inject a fault. Times are {@code System.nanoTime()}.
  *
- * @param kind which kind
- * @param from when it began
- * @param until when it was healed
- * @param trouble why it could not be done, or null if it was
+ * @param kind the kind of fault
+ * @param from the time when the fault began
+ * @param until the time when the fault was healed
+ * @param trouble the reason why the injection failed, or null if it succeeded
  */
 record Injected(
         String kind, long from, long until, @Nullable String trouble) {}

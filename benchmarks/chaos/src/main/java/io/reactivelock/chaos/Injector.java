@@ -15,18 +15,18 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Injects one fault after another, several at a time, in an order that follows from the seed. A kind that takes long has a longer
- * rest, so that servers are up for most of the time; stops of workers have a pace of their own.
+ * Injects faults, several at a time, in an order that follows from the seed. A slow kind of fault rests longer, so that
+ * the servers are up most of the time. Pauses of workers have their own interval.
  */
 final class Injector {
     private static final Duration INTERVAL = Duration.ofMillis(250);
     private static final Duration PAUSE_INTERVAL = Duration.ofSeconds(5);
     private static final Duration FIRST = Duration.ofSeconds(1);
     private static final int AT_ONCE = 8;
-    /** How often another fault is tried in place of one that could not be done. */
+    /** The number of faults to try until one can be injected. */
     private static final int TRIES = 5;
 
-    /** A fault that takes no longer takes little from the workers. */
+    /** A fault up to this duration hardly slows the workers, and gets only the shortest rest. */
     private static final Duration QUICK = Duration.ofMillis(250);
 
     private static final Duration SHORTEST_REST = Duration.ofMillis(500);
@@ -35,7 +35,7 @@ final class Injector {
     private final List<Fault> faults;
     private final RandomGenerator random;
     private final Consumer<Injected> injected;
-    /** Until when a kind rests, on the clock of {@code System.nanoTime()}; while it is in force, far away. */
+    /** The {@code System.nanoTime()} until which each kind rests. It is far in the future while the fault is active. */
     private final Map<String, Long> rests = new ConcurrentHashMap<>();
 
     Injector(List<Fault> faults, long seed, Consumer<Injected> injected) {
@@ -44,7 +44,7 @@ final class Injector {
         this.injected = injected;
     }
 
-    /** Completes when the time is over and all is healed. */
+    /** Completes when the time is over and every fault is healed. */
     Mono<Void> injectFor(Duration time, FaultProfile profile) {
         List<Fault> others = faults.stream()
                 .filter(fault -> profile.relaxed().containsAll(fault.relaxed()) && !isPause(fault))

@@ -16,7 +16,7 @@ import reactor.util.retry.Retry;
 final class Ledger {
     private static final int CONNECTIONS = 2;
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(30);
-    /** The server may have been killed and be on its way up. */
+    /** A killed server may still be restarting. */
     private static final Retry RETRY = Retry.fixedDelay(60, Duration.ofMillis(500));
 
     private final ChaosDatabase database;
@@ -47,7 +47,7 @@ final class Ledger {
         return R2dbcFencingGuard.create(connections).createSchema().then(locks);
     }
 
-    /** The names of all locks that are taken here, where this server has the locks. */
+    /** Returns the names of all held locks, if this server is also the lock store. */
     Mono<List<String>> locksHeld() {
         return database.rows(
                         database.sql().locksHeld(), statement -> statement, row -> value(row, "name", String.class))
@@ -55,7 +55,7 @@ final class Ledger {
                 .retryWhen(RETRY);
     }
 
-    /** Forgets earlier spans, and makes the resources that the workers share in this one. */
+    /** Deletes the rows of earlier spans, and creates the resources that the workers share in this span. */
     Mono<Void> begin(int span) {
         return endStatements()
                 .then(execute("TRUNCATE chaos_state"))
@@ -67,7 +67,7 @@ final class Ledger {
                 .retryWhen(RETRY);
     }
 
-    /** The log of the span, by resource and number. Ends what killed workers left running first. */
+    /** Ends the statements of killed workers, and returns the span's writes by resource and sequence number. */
     Flux<LoggedWrite> writes() {
         return endStatements()
                 .thenMany(Flux.defer(() -> database.rows(
@@ -87,7 +87,7 @@ final class Ledger {
                 .flatMapIterable(list -> list);
     }
 
-    /** The transactions of the span that left too few or too many rows. Call it after {@link #writes}. */
+    /** Returns the span's transactions with too few or too many rows. Call it after {@link #writes}. */
     Mono<List<PartialTransaction>> partialTransactions() {
         return database.rows(
                         "SELECT resource, op, COUNT(*) AS found FROM (SELECT resource, op FROM chaos_step"
@@ -102,7 +102,7 @@ final class Ledger {
                 .retryWhen(RETRY);
     }
 
-    /** Ends what killed workers left running. */
+    /** Ends the statements and transactions that killed workers left running. */
     private Mono<Void> endStatements() {
         return execute(database.sql().endStatements());
     }

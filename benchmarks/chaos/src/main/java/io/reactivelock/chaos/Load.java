@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Everything that a worker does in a span, at the same time. */
+/** All concurrent activities of a worker in one span. */
 final class Load {
     private static final Duration LEASE_TIME = Duration.ofSeconds(2);
     private static final Duration WAIT_TIME = Duration.ofSeconds(3);
@@ -20,7 +20,7 @@ final class Load {
     /** How many resources the holders of all workers share. */
     static final int BUSY = 12;
 
-    /** Some think for longer than their lease, which is then not renewed. */
+    /** One of this many holders pauses for longer than its lease, which is not renewed. */
     private static final int ONE_OVERRUN_OF = 8;
 
     private static final Duration OVERRUN = Duration.ofMillis(500);
@@ -36,20 +36,20 @@ final class Load {
     }
 
     /** Completes when the run ends and everything in flight has ended. */
-    Mono<Void> carryOut() {
+    Mono<Void> execute() {
         List<Mono<Void>> all = new ArrayList<>();
-        IntStream.range(0, GUARDED_AT_ONCE).forEach(i -> all.add(again(Mono.defer(this::busyHold))));
+        IntStream.range(0, GUARDED_AT_ONCE).forEach(i -> all.add(repeatUntilTheEnd(Mono.defer(this::busyHold))));
         for (WriteProtection protection : WriteProtection.values()) {
-            all.add(again(new Control(run, protection).round()));
+            all.add(repeatUntilTheEnd(new Control(run, protection).round()));
         }
-        all.add(again(Mono.defer(this::holdWithFallback)));
-        all.add(new StaleWrites(run).carryOut());
-        all.add(new Cancels(run).carryOut());
-        all.add(again(new LossProbe(run).once()));
+        all.add(repeatUntilTheEnd(Mono.defer(this::holdWithFallback)));
+        all.add(new StaleWrites(run).execute());
+        all.add(new Cancels(run).execute());
+        all.add(repeatUntilTheEnd(new LossProbe(run).once()));
         return Mono.when(all);
     }
 
-    /** Begins one at each interval until the run ends, at most so many at the same time. */
+    /** Starts the task at each interval until the run ends, with at most {@code atOnce} running. */
     static Mono<Void> every(SpanRun run, Duration interval, int atOnce, Mono<Void> once) {
         return Flux.interval(interval)
                 .onBackpressureDrop()
@@ -58,7 +58,7 @@ final class Load {
                 .then();
     }
 
-    private Mono<Void> again(Mono<Void> once) {
+    private Mono<Void> repeatUntilTheEnd(Mono<Void> once) {
         return once.onErrorResume(run::failed).repeat(() -> !run.isEnding()).then();
     }
 
@@ -77,7 +77,7 @@ final class Load {
                                 }))));
     }
 
-    /** Several read-modify-writes under one lease, as fast as can be, or with a pause after the first read. */
+    /** Runs several read-modify-writes under one lease, either at full speed or with a pause after the first read. */
     private Mono<Void> busyHold() {
         String resource =
                 WriteProtection.GUARDED.resource(run.span(), run.random().nextInt(BUSY));

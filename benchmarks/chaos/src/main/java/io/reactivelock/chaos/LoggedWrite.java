@@ -1,14 +1,14 @@
 package io.reactivelock.chaos;
 
 /**
- * A write as the database logged it, in the transaction of the write itself.
+ * A write that the database logged in the write's own transaction.
  *
- * @param resource what was written
- * @param seq its number; the database counts
- * @param seqRead the number that the writer had read before
+ * @param resource the written resource
+ * @param seq the sequence number that the database gave this write
+ * @param seqRead the sequence number that the writer had read
  * @param token the value of the writer's token
- * @param holder the writer's holder
+ * @param holder the holder of the writer's token
  * @param op the writer's number for this write
- * @param at when, on the clock of {@code System.nanoTime()}
+ * @param at the time of the write, as {@code System.nanoTime()}
  */
 record LoggedWrite(String resource, long seq, long seqRead, long token, String holder, long op, long at) {}

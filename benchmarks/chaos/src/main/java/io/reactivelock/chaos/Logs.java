@@ -2,11 +2,11 @@ package io.reactivelock.chaos;
 
 import java.util.logging.LogManager;
 
-/** What libraries log, as that a server is gone, is what this is about, thousands of times. */
+/** Turns off library logs, which would report each intended fault thousands of times. */
 final class Logs {
     private Logs() {}
 
-    /** Netty takes the JDK's logging where it finds no other. */
+    /** Resets the JDK's logging, to which Netty falls back. */
     static void silence() {
         LogManager.getLogManager().reset();
     }

@@ -7,7 +7,7 @@ import reactor.core.publisher.Mono;
 
 /** Takes a lease without renewal, and measures how late the signal of its loss comes. */
 final class LossProbe {
-    /** Or as short as the backend can keep one. */
+    /** The probe's lease time, unless the backend needs a longer lease. */
     private static final Duration LEASE_TIME = Duration.ofMillis(250);
 
     private final SpanRun run;

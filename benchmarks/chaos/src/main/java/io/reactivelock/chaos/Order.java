@@ -3,10 +3,10 @@ package io.reactivelock.chaos;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What a worker is to do in a span.
+ * The parent's order to a worker to begin a span.
  *
- * @param span its number
- * @param file where to write the history
+ * @param span the number of the span
+ * @param file the path of the worker's history
  */
 record Order(int span, String file) {
     private static final JsonMapper JSON = JsonMapper.builder().build();

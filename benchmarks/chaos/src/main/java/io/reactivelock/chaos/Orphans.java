@@ -13,20 +13,20 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.retry.Retry;
 
-/** Finds locks that are still taken though nobody holds them. */
+/** Finds Redis locks that are still taken without a holder. */
 final class Orphans {
     private static final String LOCKS = "*:{*}";
-    /** What is stored of a free lock is shorter, and lives no longer than this. */
+    /** The value of a free lock has at most this length, and lives at most for the retention time. */
     private static final int FREE_LENGTH = 24;
 
     private static final long RETENTION_MILLIS = Duration.ofHours(1).toMillis();
 
-    /** A server may be on its way up, or a failover under way. */
+    /** A server may be restarting, or a failover may be running. */
     private static final Retry RETRY = Retry.fixedDelay(40, Duration.ofMillis(500));
 
     private Orphans() {}
 
-    /** The keys of all locks that are taken. */
+    /** Returns the keys of all held locks. */
     static Mono<List<String>> held(RedisAddress redis) {
         return Mono.fromCallable(() -> redis.topology() == ChaosTopology.CLUSTER ? ofCluster(redis) : ofMaster(redis))
                 .subscribeOn(Schedulers.boundedElastic())

@@ -10,7 +10,7 @@ import reactor.core.publisher.Mono;
 
 /** A worker's client of the {@link PaymentService}. */
 record PaymentClient(HttpClient http, int port) {
-    /** More than a worker has transactions, so that a slow call delays no other. */
+    /** More than a worker's concurrent transactions, so that a slow call delays no other call. */
     private static final int CONNECTIONS = 32;
 
     static PaymentClient open(Vertx vertx, int port) {

@@ -17,7 +17,7 @@ record PaymentService(Vertx vertx, int port) {
                         .map(server -> new PaymentService(vertx, server.actualPort())));
     }
 
-    /** The caller names the delay, so that its seed decides. */
+    /** The caller chooses the delay, so that it follows from the caller's seed. */
     private static void reply(Vertx vertx, HttpServerRequest request) {
         long millis = Long.parseLong(Objects.requireNonNull(request.getParam("millis")));
         vertx.setTimer(millis, timer -> request.response().end());

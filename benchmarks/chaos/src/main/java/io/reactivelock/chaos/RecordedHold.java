@@ -8,7 +8,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import reactor.core.publisher.Mono;
 
-/** One lease from grant to release. Records what its holder does, and for how long it believes that it holds the lock. */
+/** One lease from grant to release. Records the holder's actions, and how long it believes that it holds the lock. */
 final class RecordedHold {
     private final SpanRun run;
     private final Lease lease;
@@ -21,7 +21,7 @@ final class RecordedHold {
         run.history().add(new HistoryEntry.Granted(lease.name(), lease.token(), asked, handedOut));
     }
 
-    /** Acquires, works, releases. Completes even if the work failed, for the history has its outcome. */
+    /** Acquires, works and releases. Completes even if the work fails, because the history has its outcome. */
     static Mono<Void> during(SpanRun run, LockRequest request, Function<RecordedHold, Mono<Void>> work) {
         return Mono.defer(() -> {
             long asked = System.nanoTime();
@@ -43,7 +43,7 @@ final class RecordedHold {
     }
 
     /** Notes that the lease is valid. Reads the clock first, so that the belief is never recorded as longer than it was. */
-    private void look() {
+    private void noteValidity() {
         long now = System.nanoTime();
         if (lease.isValid()) {
             believedUntil = now;
@@ -52,7 +52,7 @@ final class RecordedHold {
 
     Mono<Void> advance() {
         return Mono.defer(() -> {
-                    look();
+                    noteValidity();
                     return run.anyDriver().advance(resource(), token());
                 })
                 .doOnSuccess(done -> {
@@ -64,7 +64,7 @@ final class RecordedHold {
 
     Mono<Long> read() {
         return Mono.defer(() -> {
-                    look();
+                    noteValidity();
                     return Table.read(run.clients().database(), resource());
                 })
                 .doOnNext(seq -> run.history().count(CountedEvent.READS));
@@ -73,22 +73,22 @@ final class RecordedHold {
     /** Writes through the guard, in one of its two forms. */
     Mono<Void> write(long seqRead) {
         return Mono.defer(() -> {
-            look();
-            return new GuardedWrite(run, resource(), token(), seqRead).carryOut();
+            noteValidity();
+            return new GuardedWrite(run, resource(), token(), seqRead).execute();
         });
     }
 
     /** Runs a transaction that gives up, and then its late statements. See {@link GuardedWrite#withFallback}. */
     Mono<Void> writeLate(long seqRead, UnaryOperator<Statements> lateConnection) {
         return Mono.defer(() -> {
-            look();
+            noteValidity();
             return new GuardedWrite(run, resource(), token(), seqRead).withFallback(lateConnection);
         });
     }
 
     private Mono<Void> end() {
         return Mono.defer(() -> {
-            look();
+            noteValidity();
             if (believedUntil != handedOut) {
                 run.history().add(new HistoryEntry.Believed(resource(), token(), handedOut, believedUntil));
             }

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Who had each lock by the servers' own log, in which there never are two: whoever entered first of those who are there. So a lease that was handed
- * out while another holder had the lock shows, whether or not the two met.
+ * Replays the servers' own log, in which a lock always belongs to the first place in its queue. This finds a lease that
+ * was handed out while another holder had the lock, even if the two holders never collided.
  */
 final class ReplayedLog {
     /** The places of each lock, in their order. */
@@ -26,9 +26,7 @@ final class ReplayedLog {
 
     private long time = Long.MIN_VALUE;
 
-    /**
-     * @param log all that was done in a span
-     */
+    /** @param log all changes of one span */
     ReplayedLog(List<Change> log) {
         log.forEach(this::replay);
     }
@@ -52,7 +50,7 @@ final class ReplayedLog {
         places.values().stream().findFirst().ifPresent(token -> notBefore.putIfAbsent(new Turn(lock, token), time));
     }
 
-    /** Compares a lease that was handed out with what the servers had done by then. */
+    /** Reports a violation if the servers had not granted the lock by the time its lease was handed out. */
     Optional<Violation> check(HistoryEntry.Granted grant) {
         Long since = notBefore.get(new Turn(grant.resource(), grant.token().value()));
         if (since != null && since <= grant.handedOut()) {
@@ -67,7 +65,7 @@ final class ReplayedLog {
                 grant.handedOut()));
     }
 
-    /** The places that are still taken. */
+    /** Returns the places that are still taken. */
     List<String> taken() {
         return queues.entrySet().stream()
                 .flatMap(queue -> queue.getValue().keySet().stream().map(place -> queue.getKey() + " " + place))

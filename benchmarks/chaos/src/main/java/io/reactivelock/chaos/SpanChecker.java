@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the history of one span: first what the workers recorded, then the database's log, write by write. Needs memory for one span,
- * and time to sort it.
+ * Checks the history of one span: first the workers' entries, then the database's log, write by write. It keeps the
+ * whole span in memory.
  */
 final class SpanChecker {
     private final Consumer<Violation> violations;
@@ -31,8 +31,11 @@ final class SpanChecker {
     private @Nullable LoggedWrite before;
 
     /**
-     * @param relaxed the guarantees that the faults of the span took away. Without a steady clock and durable grants, grants come in any
-     *     order and two holders may have one lock; without leases that are kept, two may believe that they do. The writes must be right all the same
+     * Creates a checker. The writes must be correct under every fault.
+     *
+     * @param relaxed the guarantees that the span's faults removed. Without a steady clock and durable grants, grants
+     *     come in any order and two holders may have one lock. Without kept leases, two holders may believe that they
+     *     have it
      * @param violations receives each violation
      */
     SpanChecker(Set<RelaxedGuarantee> relaxed, Consumer<Violation> violations) {
@@ -42,8 +45,8 @@ final class SpanChecker {
         this.violations = violations;
     }
 
-    /** Adds what a worker recorded. */
-    void saw(HistoryEntry entry) {
+    /** Adds an entry of a worker's history. */
+    void addEntry(HistoryEntry entry) {
         if (entry instanceof HistoryEntry.Acknowledged write) {
             acknowledged.put(write.op(), write);
         } else if (entry instanceof HistoryEntry.Refused write) {
@@ -56,7 +59,7 @@ final class SpanChecker {
         }
     }
 
-    /** Adds a write of the database's log, after all that the workers recorded, in the order of resource and number. */
+    /** Adds a write of the database's log. Call it after the workers' entries, in the order of resource and number. */
     void logged(LoggedWrite write) {
         LoggedWrite last = before != null && before.resource().equals(write.resource()) ? before : null;
         before = write;
@@ -106,7 +109,7 @@ final class SpanChecker {
         }
     }
 
-    /** Looks at all that takes the whole history. To be called once, at the end. */
+    /** Checks the rules that need the whole history. Call it once, at the end. */
     void end() {
         acknowledged.values().stream()
                 .filter(write -> !logged.contains(write.op()))
@@ -145,7 +148,7 @@ final class SpanChecker {
             if (highest != null && grant.token().value() <= highest.token().value()) {
                 report(
                         HistoryRule.TOKENS_IN_ORDER_OF_GRANTS,
-                        "a grant had arrived, and a later one has no higher token: " + highest + " and " + grant,
+                        "a later grant has no higher token than an earlier grant: " + highest + " and " + grant,
                         grant.handedOut());
             }
         }
@@ -157,8 +160,8 @@ final class SpanChecker {
             if (longest != null && belief.from() < longest.until()) {
                 report(
                         HistoryRule.ONE_BELIEVER,
-                        "two believed to hold at once, for " + (longest.until() - belief.from()) + " ns: " + longest
-                                + " and " + belief,
+                        "two holders believed that they held the lock, for " + (longest.until() - belief.from())
+                                + " ns: " + longest + " and " + belief,
                         belief.from());
             }
             if (longest == null || belief.until() > longest.until()) {
@@ -173,8 +176,8 @@ final class SpanChecker {
         return copy;
     }
 
-    private void report(HistoryRule rule, String what, long at) {
-        violations.accept(new Violation(rule, what, at));
+    private void report(HistoryRule rule, String description, long at) {
+        violations.accept(new Violation(rule, description, at));
     }
 
     /** Returns how many writes with this protection had not read the write before them. */

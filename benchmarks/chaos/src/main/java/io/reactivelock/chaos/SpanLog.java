@@ -6,10 +6,12 @@ import java.util.Optional;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** The part of the servers' own log that belongs to one span, with times in it; empty for servers that have none. */
+/**
+ * The part of the servers' own log that belongs to one span, with time marks. It is empty for servers without a log.
+ */
 final class SpanLog {
     private static final Duration BETWEEN_MARKS = Duration.ofMillis(10);
-    /** A member may be on its way up, or an election under way. */
+    /** A member may be restarting, or an election may be running. */
     private static final Retry RETRY = Retry.fixedDelay(40, Duration.ofMillis(500));
 
     private final Optional<LockLog> log;
@@ -27,11 +29,11 @@ final class SpanLog {
                 .then();
     }
 
-    /** Marks the time again and again while something goes on. */
+    /** Writes time marks into the log while the work runs. */
     Mono<Void> keepTimeDuring(Mono<Void> work) {
         Mono<Void> marks = Mono.justOrEmpty(log)
                 .flatMap(LockLog::mark)
-                .onErrorComplete() // the servers write nothing
+                .onErrorComplete() // the servers accept no writes at the moment
                 .delaySubscription(BETWEEN_MARKS)
                 .repeat()
                 .then();

@@ -63,7 +63,7 @@ final class SpanRun {
         return ending;
     }
 
-    /** Lets nothing new begin. */
+    /** Stops new operations from starting. */
     void end() {
         ending = true;
     }

@@ -14,7 +14,7 @@ final class StaleWrites {
         this.run = run;
     }
 
-    Mono<Void> carryOut() {
+    Mono<Void> execute() {
         return Load.every(run, INTERVAL, AT_ONCE, Mono.defer(this::tryOne));
     }
 
@@ -22,7 +22,7 @@ final class StaleWrites {
         return Mono.justOrEmpty(run.tokens().anySuperseded(run.random())).flatMap(stale -> {
             run.history().count(CountedEvent.STALE_ATTEMPTED);
             return new GuardedWrite(run, stale.resource(), stale.token(), 0)
-                    .carryOut()
+                    .execute()
                     .then(Mono.<Void>fromRunnable(() -> run.history().count(CountedEvent.STALE_ACCEPTED)))
                     .onErrorResume(ChaosFailures::isExpected, refused -> Mono.empty());
         });

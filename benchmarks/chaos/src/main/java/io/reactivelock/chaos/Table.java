@@ -5,11 +5,11 @@ import java.util.List;
 import reactor.core.publisher.Mono;
 
 /**
- * What is written and read: one row for each resource, with a number that every write raises. A trigger logs each
- * write. A transaction also inserts a step before that write, and one after it.
+ * The workers' table: one row per resource, with a sequence number that every write raises. A trigger logs each write.
+ * A transaction also inserts one step before that write, and one step after it.
  */
 final class Table {
-    /** Number read, token, holder, op, resource. */
+    /** The parameters are the number that was read, the token, the holder, the op and the resource. */
     static final String WRITE =
             "UPDATE chaos_state SET seq = seq + 1, seq_read = $1, token = $2, holder = $3, op = $4 WHERE resource = $5";
 
@@ -50,7 +50,7 @@ final class Table {
         return number(database, READ, resource);
     }
 
-    /** The highest token, read without a lock. */
+    /** Reads the fence without a lock. */
     static Mono<Long> fence(ChaosDatabase database, String resource) {
         return number(database, FENCE, resource);
     }

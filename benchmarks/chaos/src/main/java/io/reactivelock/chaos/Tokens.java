@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What one worker knows of the tokens of one span. Safe for use by several threads. */
+/** One worker's knowledge of the tokens of one span. Safe for use by several threads. */
 final class Tokens {
     private static final int REMEMBERED = 16;
 
@@ -18,15 +18,10 @@ final class Tokens {
     private final Map<String, FencingToken> highest = new ConcurrentHashMap<>();
     private final List<Superseded> superseded = new ArrayList<>();
 
-    /**
-     * A token of which a higher one has advanced, so that the storage has to refuse it from now on.
-     *
-     * @param resource its resource
-     * @param token the token
-     */
+    /** A token below an advanced token, so that the storage must refuse it from now on. */
     record Superseded(String resource, FencingToken token) {}
 
-    /** The advance of a token was acknowledged. */
+    /** Notes an acknowledged advance. */
     void advanced(String resource, FencingToken token) {
         FencingToken before = highest.get(resource);
         if (before == null || before.value() < token.value()) {
@@ -47,12 +42,12 @@ final class Tokens {
         superseded.add(new Superseded(resource, token));
     }
 
-    /** The advance of a token was refused, for the storage has seen this number. */
+    /** Notes a refused advance, and the fence that the storage reported. */
     void refused(String resource, long number) {
         floors.merge(resource, number, Math::max);
     }
 
-    /** Asks for a token that the storage will accept, as far as is known. */
+    /** Adds the highest known fence to the request, so that the storage will accept its token. */
     LockRequest above(LockRequest request) {
         return request.tokenAbove(floors.getOrDefault(request.name(), 0L));
     }

@@ -34,15 +34,15 @@ final class TopologyRun {
 
     private static final int LOOKS = 2;
 
-    /** A calm one and another one. */
+    /** One calm span and one span with further faults. */
     private static final int MIN_SPANS = 2;
 
     private static final int MAX_SPANS_IN_NEED = 6;
 
-    /** No fault is meant to take so long. */
+    /** No fault should take this long. */
     private static final Duration LONG = Duration.ofSeconds(20);
 
-    /** How near in time a fault must be to be named with a violation. */
+    /** The report of a violation names the faults within this time of it. */
     private static final Duration AROUND = Duration.ofSeconds(3);
 
     private final ChaosPlan plan;
@@ -107,11 +107,11 @@ final class TopologyRun {
         return ledger.create(servers.dataUrl(0))
                 .then(Flux.fromIterable(slots).flatMap(WorkerSlot::restart).then())
                 .then(Mono.defer(this::span)
-                        .repeat(() -> goesOn(deadlineNanos - System.nanoTime()))
+                        .repeat(() -> continues(deadlineNanos - System.nanoTime()))
                         .then());
     }
 
-    private boolean goesOn(long nanosLeft) {
+    private boolean continues(long nanosLeft) {
         int played = spans.get() - firstSpan;
         return nanosLeft > 0 || played < MIN_SPANS || (!tally.unharmed().isEmpty() && played < MAX_SPANS_IN_NEED);
     }
@@ -153,23 +153,23 @@ final class TopologyRun {
     private Set<RelaxedGuarantee> relaxed(FaultProfile profile, boolean failedOver) {
         Set<RelaxedGuarantee> relaxed = EnumSet.noneOf(RelaxedGuarantee.class);
         relaxed.addAll(profile.relaxed());
-        relaxed.retainAll(relaxable); // a store that nothing here makes forget is held to that in a storm, too
+        relaxed.retainAll(relaxable); // only a guarantee that some fault of this topology can break is relaxed
         if (failedOver) {
             relaxed.add(RelaxedGuarantee.DURABLE_GRANTS);
         }
         return relaxed;
     }
 
-    /** Not checked after a step of the server's clock, for then keys may live longer than asked. */
+    /** Reports orphan locks, unless the server's clock has stepped, after which keys may outlive their lease time. */
     private Mono<Void> orphans(int span, Set<RelaxedGuarantee> relaxed) {
         if (relaxed.contains(RelaxedGuarantee.STEADY_CLOCK)) {
             return Mono.empty();
         }
-        return staysHeld()
+        return stuckLocks()
                 .doOnNext(held -> held.forEach(key -> broken(
                         new Violation(
                                 HistoryRule.NO_ORPHAN,
-                                "nobody holds it, but it is not free: " + key,
+                                "the lock is taken, but has no holder: " + key,
                                 System.nanoTime()),
                         span,
                         relaxed)))
@@ -177,10 +177,10 @@ final class TopologyRun {
     }
 
     /**
-     * The keys of the locks that stay taken for longer than leases last. One look does not tell them: a server that has
-     * stood still carries out only now what was sent before the end, and what it grants so ends by itself. // A1
+     * Returns the keys of the locks that stay taken for longer than any lease (A1). One check is not enough, because a
+     * stalled server runs old requests late, and these grants still expire by themselves.
      */
-    private Mono<List<String>> staysHeld() {
+    private Mono<List<String>> stuckLocks() {
         Mono<List<String>> held = switch (servers.redis().topology()) {
             case POSTGRES, MARIADB, MYSQL -> ledger.locksHeld();
             case ETCD, ZOOKEEPER ->
@@ -204,8 +204,8 @@ final class TopologyRun {
             SpanChecker checker = new SpanChecker(relaxed, violation -> broken(violation, span, relaxed));
             List<Path> histories = histories(span);
             histories.forEach(file -> HistoryReader.read(file, entry -> {
-                tally.saw(entry, profile);
-                checker.saw(entry);
+                tally.addEntry(entry, profile);
+                checker.addEntry(entry);
                 if (entry instanceof HistoryEntry.Granted grant) {
                     record.flatMap(held -> held.check(grant)).ifPresent(violation -> broken(violation, span, relaxed));
                 }
@@ -251,7 +251,7 @@ final class TopologyRun {
                 .map(fault -> fault.kind() + " from " + (fault.from() - violation.at()) / 1_000_000 + " to "
                         + (fault.until() - violation.at()) / 1_000_000 + " ms")
                 .collect(Collectors.joining(", "));
-        progress.accept(violation.rule() + ": " + violation.what());
+        progress.accept(violation.rule() + ": " + violation.description());
         tally.broken(
                 violation,
                 "seed " + plan.seed() + ", " + servers.redis().topology() + ", span " + span + ", relaxed guarantees "

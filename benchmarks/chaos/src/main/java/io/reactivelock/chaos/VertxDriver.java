@@ -22,10 +22,12 @@ record VertxDriver(VertxFencingGuard guard) implements GuardDriver {
     private static final int CONNECTIONS = 5;
     private static final int CONNECT_SECONDS = 2;
 
-    /** Ends a login whose reply is lost, which would keep its place in the pool. Above all timeouts of the guard. */
+    /**
+     * Ends a login with a lost reply, which would keep its place in the pool. Longer than all timeouts of the guard.
+     */
     private static final int SILENCE_SECONDS = 10;
 
-    /** @param r2dbcUrl the database, as the other driver reaches it */
+    /** @param r2dbcUrl the URL with which the R2DBC driver reaches the database */
     static VertxDriver open(Vertx vertx, String r2dbcUrl, FencingGuardOptions options) {
         String uri = r2dbcUrl.replaceFirst("^r2dbc:", "").replaceFirst("\\?.*", "");
         Pool pool = (ChaosSql.of(r2dbcUrl).equals(ChaosSql.POSTGRES) ? PgBuilder.pool() : MySQLBuilder.pool())

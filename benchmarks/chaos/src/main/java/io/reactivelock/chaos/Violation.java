@@ -1,10 +1,10 @@
 package io.reactivelock.chaos;
 
 /**
- * A history that breaks a rule.
+ * A breach of a rule in a history.
  *
- * @param rule which rule
- * @param what what was found, with numbers
- * @param at when, on the clock of {@code System.nanoTime()}
+ * @param rule the broken rule
+ * @param description the evidence, with numbers
+ * @param at the time of the breach, as {@code System.nanoTime()}
  */
-record Violation(HistoryRule rule, String what, long at) {}
+record Violation(HistoryRule rule, String description, long at) {}

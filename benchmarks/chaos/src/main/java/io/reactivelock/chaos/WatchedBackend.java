@@ -13,7 +13,10 @@ import reactor.core.publisher.Mono;
 
 /** Detects renewals that are sent for a holder after its release was answered. */
 final class WatchedBackend extends DelegatingLockBackend {
-    /** Remembers this many holders, up to twice as many. That suffices: a wrong renewal comes within a lease time. */
+    /**
+     * The backend remembers between this many released holders and twice as many. A wrong renewal comes within one
+     * lease time, so that is enough.
+     */
     private static final int REMEMBERED = 50_000;
 
     private final Runnable renewedAfterRelease;

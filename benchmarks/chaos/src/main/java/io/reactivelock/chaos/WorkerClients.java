@@ -31,7 +31,7 @@ final class WorkerClients {
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration TOPOLOGY_REFRESH = Duration.ofSeconds(1);
 
-    /** Above the lease times, and so short that what a dead worker had is free before the next span. */
+    /** Longer than the lease times, but short enough to free a dead worker's locks before the next span. */
     private static final Duration ZOOKEEPER_SESSION_TIMEOUT = Duration.ofSeconds(4);
 
     private static final Duration ETCD_EXPIRY_DELAY = Duration.ofSeconds(2);
@@ -88,7 +88,7 @@ final class WorkerClients {
         return RedisLockBackend.create(client);
     }
 
-    /** Renewals belong to no span; they are counted in the one that runs. */
+    /** Sets the history that counts wrong renewals. They belong to no span, so the current span counts them. */
     void countIn(History current) {
         history = current;
     }
@@ -100,7 +100,7 @@ final class WorkerClients {
         }
     }
 
-    /** A lease time, or the shortest that the backend can keep. */
+    /** Returns this lease time, or the backend's shortest lease time if that is longer. */
     Duration possible(Duration leaseTime) {
         return shortestLeaseTime.compareTo(leaseTime) > 0 ? shortestLeaseTime : leaseTime;
     }

@@ -4,13 +4,13 @@ import io.reactivelock.chaos.fault.RedisAddress;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What a worker is told at its start.
+ * The settings of a worker process.
  *
- * @param redis where the locks are
- * @param data R2DBC URL of the server with the data
+ * @param redis the address of the lock store
+ * @param data the R2DBC URL of the server with the data
  * @param paymentPort the port of the {@link PaymentService}
- * @param process a number that no other process of the run has, not even the one that this one replaces
- * @param seed of its choices
+ * @param process a number that is unique in the run; a replacement process gets a new number
+ * @param seed the seed of the worker's random choices
  */
 record WorkerSetting(RedisAddress redis, String data, int paymentPort, int process, long seed) {
     private static final JsonMapper JSON = JsonMapper.builder().build();

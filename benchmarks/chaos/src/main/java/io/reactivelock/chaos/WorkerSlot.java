@@ -18,9 +18,7 @@ final class WorkerSlot implements WorkerTarget, AutoCloseable {
     private @Nullable ChaosWorkerProcess process;
     private @Nullable Supplier<Order> orders;
 
-    /**
-     * @param settings gives each process its own
-     */
+    /** @param settings supplies new settings for each process */
     WorkerSlot(Supplier<WorkerSetting> settings) {
         this.settings = settings;
     }
@@ -30,7 +28,7 @@ final class WorkerSlot implements WorkerTarget, AutoCloseable {
         return process != null && process.isAlive() ? OptionalLong.of(process.pid()) : OptionalLong.empty();
     }
 
-    /** Starts a process. Ends the one before it, if there is one. */
+    /** Starts a process, after it has ended the previous process. */
     @Override
     public Mono<Void> restart() {
         return Mono.fromCallable(this::start)
@@ -50,9 +48,9 @@ final class WorkerSlot implements WorkerTarget, AutoCloseable {
     }
 
     /**
-     * Lets the process begin a span, and so each process that replaces it before the span ends.
+     * Begins a span in the current process, and in each replacement until the span ends.
      *
-     * @param current gives each process its own order
+     * @param current supplies a new order for each process
      */
     synchronized void begin(Supplier<Order> current) {
         orders = current;
@@ -61,7 +59,7 @@ final class WorkerSlot implements WorkerTarget, AutoCloseable {
         }
     }
 
-    /** Ends the span. Replaces a process that cannot end it, and then errors. */
+    /** Ends the span. If the process cannot end it, replaces the process and fails. */
     Mono<Void> end() {
         return Mono.defer(this::tellEnd)
                 .timeout(END_TIMEOUT)

@@ -8,21 +8,21 @@ enum WriteProtection {
     GUARDED,
     /** The lock alone: read, write. */
     UNGUARDED,
-    /** The lock, and a check of the fence before the write, in a statement of its own. */
+    /** The lock, and a check of the fence in a separate statement before the write. */
     CHECK_THEN_WRITE,
     /** Read, write through the guard, which sees the token only then. */
     NO_ADVANCE,
-    /** A guarded transaction whose last statements run after its end, on a connection that still accepts them. */
+    /** A guarded transaction that runs its last statements after its end, on a connection that still accepts them. */
     LATE_STATEMENTS;
 
     private static final char SEPARATOR = '/';
 
-    /** The lock name and resource with this number in a span. */
+    /** Returns the name of the lock and resource with this number in a span. */
     String resource(int span, long number) {
         return name().toLowerCase(Locale.ROOT) + SEPARATOR + span + SEPARATOR + number;
     }
 
-    /** The protection of a resource that {@link #resource} named. */
+    /** Returns the protection of a name from {@link #resource}. */
     static WriteProtection of(String resource) {
         return valueOf(resource.substring(0, resource.indexOf(SEPARATOR)).toUpperCase(Locale.ROOT));
     }

@@ -23,7 +23,7 @@ class ChaosSurvivorsTest {
 
     @Test
     @DisplayName("leaves no worker, stopped or not, and no server behind")
-    void nothingIsLeft() throws Exception {
+    void leavesNoWorkerAndNoServerBehind() throws Exception {
         Process run = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx256m",

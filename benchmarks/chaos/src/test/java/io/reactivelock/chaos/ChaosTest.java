@@ -16,7 +16,7 @@ class ChaosTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     @ParameterizedTest(name = "{0}")
-    @DisplayName("refuses what cannot be done in one sentence, with exit code 2")
+    @DisplayName("rejects a wrong option in one sentence, with exit code 2")
     @CsvSource(
             delimiter = '|',
             value = {
@@ -32,7 +32,7 @@ class ChaosTest {
                 "--minutes=1 --min-kinds=-1 | --min-kinds is 0 or more, not -1.",
                 "--minutes=1 --bogus | Unknown option: '--bogus'"
             })
-    void wrongOptions(String options, String sentence) {
+    void rejectsAWrongOption(String options, String sentence) {
         int exitCode = run(options.split(" "));
 
         assertThat(text(err)).startsWith("chaos: ").contains(sentence).hasLineCount(1);
@@ -41,7 +41,7 @@ class ChaosTest {
     }
 
     @Test
-    void helpIsNoError() {
+    void printsHelpAndExitsWithZero() {
         int exitCode = run("--help");
 
         assertThat(text(out)).contains("--minutes=N", "--seed=S", "--json", "--topology=T", "Exit code:");

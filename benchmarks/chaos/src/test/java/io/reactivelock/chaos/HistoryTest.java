@@ -28,8 +28,8 @@ class HistoryTest {
     private Path directory;
 
     @Test
-    @DisplayName("is read as it was written, with what was counted")
-    void roundTrip() {
+    @DisplayName("reads back equal, with its counters")
+    void readsBackEntriesAndCounters() {
         Path file = write();
 
         assertThat(read(file))
@@ -39,7 +39,7 @@ class HistoryTest {
 
     @Test
     @DisplayName("ends before the entry that was torn when the worker was killed")
-    void torn() throws IOException {
+    void ignoresATornLastEntry() throws IOException {
         byte[] whole = Files.readAllBytes(write());
 
         for (int length = 0; length < whole.length; length++) {

@@ -19,8 +19,8 @@ import reactor.test.StepVerifier;
 @DisplayName("The search for orphans")
 class OrphansTest {
     @Test
-    @DisplayName("A3: finds a lock that is held, and not one that was released")
-    void heldLocks() {
+    @DisplayName("A3: finds a held lock, and no released lock")
+    void findsOnlyHeldLocks() {
         String uri = RedisServer.shared().uri();
         RedisAddress redis = new RedisAddress(ChaosTopology.STANDALONE, uri, Map.of());
         LockClient locks = LockClient.create(RedisLockBackend.create(uri));

@@ -11,13 +11,13 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-@DisplayName("The servers' own log says who had a lock")
+@DisplayName("The replay of the servers' own log")
 class ReplayedLogTest {
     private static final long ANNA = 11;
     private static final long CARA = 12;
     private static final long BERT = 13;
 
-    /** Anna has the lock until after 200, then Bert, since Cara has left before. */
+    /** Anna holds the lock until after 200. Bert follows, because Cara has left the queue. */
     private final ReplayedLog record = new ReplayedLog(List.of(
             new Marked(100),
             new Entered("a", "1", ANNA),
@@ -29,24 +29,25 @@ class ReplayedLogTest {
             new Marked(300)));
 
     @Test
-    @DisplayName("a lease that was handed out after its holder had the lock is right")
-    void good() {
+    @DisplayName("accepts a lease that was handed out after the servers granted its lock")
+    void acceptsALeaseAfterItsGrant() {
         assertThat(record.check(granted(ANNA, 101))).isEmpty();
         assertThat(record.check(granted(BERT, 201))).isEmpty();
     }
 
     @Test
-    @DisplayName("H5: one that was handed out while another had the lock is found, and one that was never given")
-    void handedOutTooEarly() {
+    @DisplayName("H5: reports a lease that was handed out before its grant, or without a grant")
+    void reportsALeaseBeforeItsGrantOrWithoutOne() {
         assertThat(record.check(granted(BERT, 199)))
                 .hasValueSatisfying(violation -> assertThat(violation.rule()).isEqualTo(HistoryRule.HELD_ON_RECORD));
         assertThat(record.check(granted(CARA, 250)))
-                .hasValueSatisfying(violation -> assertThat(violation.what()).contains("never"));
+                .hasValueSatisfying(
+                        violation -> assertThat(violation.description()).contains("never"));
     }
 
     @Test
-    @DisplayName("H16: a waiter whose node moved to another session keeps its first token")
-    void movedNode() {
+    @DisplayName("H16: keeps a waiter's first token when its node moves to another session")
+    void keepsTheTokenOfAMovedNode() {
         ReplayedLog moved = new ReplayedLog(List.of(
                 new Entered("a", "1", ANNA),
                 new Entered("a", "2", CARA),
@@ -60,8 +61,8 @@ class ReplayedLogTest {
     }
 
     @Test
-    @DisplayName("A1: what is still there at the end is named")
-    void taken() {
+    @DisplayName("A1: lists the places that are still taken at the end")
+    void listsThePlacesThatAreStillTaken() {
         assertThat(record.taken()).containsExactly("a 3");
     }
 

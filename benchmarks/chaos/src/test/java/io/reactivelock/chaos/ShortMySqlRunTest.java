@@ -19,7 +19,7 @@ class ShortMySqlRunTest {
 
     @Test
     @DisplayName("B1, B5, D1, D3, E1, E2: no violation, and the controls take harm")
-    void shortRun() {
+    void findsNoViolationAndHarmsTheControls() {
         ShortRunTest.assertCleanRun(
                 MySqlFlavour.byDefault() == MySqlFlavour.MYSQL ? ChaosTopology.MYSQL : ChaosTopology.MARIADB);
     }

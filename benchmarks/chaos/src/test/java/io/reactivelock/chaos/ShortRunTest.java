@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 class ShortRunTest {
     @Test
     @DisplayName("B1, B5, D1, D3, E1, E2: no violation, and the controls take harm")
-    void shortRun() {
+    void findsNoViolationAndHarmsTheControls() {
         assertCleanRun(ChaosTopology.STANDALONE);
     }
 

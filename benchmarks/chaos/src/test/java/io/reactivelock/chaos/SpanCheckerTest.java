@@ -11,7 +11,7 @@ import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-@DisplayName("The checker finds each break of a rule, and nothing in a good history")
+@DisplayName("The checker of a span")
 class SpanCheckerTest {
     private static final String RESOURCE = WriteProtection.GUARDED.resource(7, 0);
     private static final Holder ANNA = new Holder(1, 1);
@@ -21,17 +21,17 @@ class SpanCheckerTest {
     private SpanChecker checker = new SpanChecker(Set.of(), violations::add);
 
     @Test
-    @DisplayName("a good history: two holders, one after the other, an unknown write of each kind, a refused one")
-    void good() {
-        checker.saw(granted(10, ANNA, 100, 110));
-        checker.saw(believed(10, ANNA, 110, 190));
-        checker.saw(new HistoryEntry.Acknowledged(1, 0));
-        checker.saw(granted(11, BERT, 105, 200));
-        checker.saw(believed(11, BERT, 200, 300));
-        checker.saw(new HistoryEntry.Acknowledged(3, 0));
-        checker.saw(new HistoryEntry.Refused(4, 0));
+    @DisplayName("accepts a correct history with two holders, an unknown write and a refused write")
+    void acceptsACorrectHistory() {
+        checker.addEntry(granted(10, ANNA, 100, 110));
+        checker.addEntry(believed(10, ANNA, 110, 190));
+        checker.addEntry(new HistoryEntry.Acknowledged(1, 0));
+        checker.addEntry(granted(11, BERT, 105, 200));
+        checker.addEntry(believed(11, BERT, 200, 300));
+        checker.addEntry(new HistoryEntry.Acknowledged(3, 0));
+        checker.addEntry(new HistoryEntry.Refused(4, 0));
         checker.logged(write(1, 0, 10, ANNA, 1));
-        checker.logged(write(2, 1, 10, ANNA, 2)); // unknown to its writer, and carried out
+        checker.logged(write(2, 1, 10, ANNA, 2)); // a write with an unknown outcome that took effect
         checker.logged(write(3, 2, 11, BERT, 3));
         checker.end();
 
@@ -41,8 +41,8 @@ class SpanCheckerTest {
     }
 
     @Test
-    @DisplayName("a part of a guarded transaction; the same part of the control is only counted")
-    void partialTransaction() {
+    @DisplayName("reports a partial guarded transaction, and only counts that of the control")
+    void reportsAPartialTransaction() {
         checker.partial(new PartialTransaction(WriteProtection.LATE_STATEMENTS.resource(7, 0), 1, 2));
         assertThat(violations).isEmpty();
 
@@ -54,8 +54,8 @@ class SpanCheckerTest {
     }
 
     @Test
-    @DisplayName("D3: a token that falls along the sequence")
-    void fallenToken() {
+    @DisplayName("D3: reports a token that falls along the sequence of writes")
+    void reportsAFallingToken() {
         checker.logged(write(1, 0, 11, BERT, 1));
         checker.logged(write(2, 1, 10, ANNA, 2));
         checker.end();
@@ -64,8 +64,8 @@ class SpanCheckerTest {
     }
 
     @Test
-    @DisplayName("D3: one token of two holders")
-    void sharedToken() {
+    @DisplayName("D3: reports writes of two holders with one token")
+    void reportsWritesOfTwoHoldersWithOneToken() {
         checker.logged(write(1, 0, 10, ANNA, 1));
         checker.logged(write(2, 1, 10, BERT, 2));
         checker.end();
@@ -75,8 +75,8 @@ class SpanCheckerTest {
     }
 
     @Test
-    @DisplayName("E2: a write that did not know the one before it")
-    void lostUpdate() {
+    @DisplayName("E2: reports a write that had not read the previous write")
+    void reportsALostUpdate() {
         checker.logged(write(1, 0, 10, ANNA, 1));
         checker.logged(write(2, 0, 11, BERT, 2));
         checker.end();
@@ -86,18 +86,18 @@ class SpanCheckerTest {
     }
 
     @Test
-    @DisplayName("E10: an acknowledged write that is not in the log")
-    void missing() {
-        checker.saw(new HistoryEntry.Acknowledged(1, 0));
+    @DisplayName("E10: reports an acknowledged write that is not in the log")
+    void reportsAnAcknowledgedWriteThatIsMissing() {
+        checker.addEntry(new HistoryEntry.Acknowledged(1, 0));
         checker.end();
 
         assertBroken(HistoryRule.LOG_AS_ANSWERED);
     }
 
     @Test
-    @DisplayName("E1: a refused write that is in the log")
-    void refusedAndCarriedOut() {
-        checker.saw(new HistoryEntry.Refused(1, 0));
+    @DisplayName("E1: reports a refused write that is in the log")
+    void reportsARefusedWriteThatTookEffect() {
+        checker.addEntry(new HistoryEntry.Refused(1, 0));
         checker.logged(write(1, 0, 10, ANNA, 1));
         checker.end();
 
@@ -105,8 +105,8 @@ class SpanCheckerTest {
     }
 
     @Test
-    @DisplayName("E9: a write that is in the log twice")
-    void carriedOutTwice() {
+    @DisplayName("E9: reports a write that is in the log twice")
+    void reportsAWriteThatTookEffectTwice() {
         checker.logged(write(1, 0, 10, ANNA, 1));
         checker.logged(write(2, 1, 10, ANNA, 1));
         checker.end();
@@ -115,54 +115,54 @@ class SpanCheckerTest {
     }
 
     @Test
-    @DisplayName("D1: a grant with a lower token than one that had arrived before it was asked for")
-    void grantsOutOfOrder() {
-        checker.saw(granted(10, BERT, 120, 130));
-        checker.saw(granted(11, ANNA, 100, 110));
+    @DisplayName("D1: reports a later grant with a lower token")
+    void reportsALaterGrantWithALowerToken() {
+        checker.addEntry(granted(10, BERT, 120, 130));
+        checker.addEntry(granted(11, ANNA, 100, 110));
         checker.end();
 
         assertBroken(HistoryRule.TOKENS_IN_ORDER_OF_GRANTS);
     }
 
     @Test
-    @DisplayName("D1: grants that were asked for at the same time may arrive in any order")
-    void grantsAtOnce() {
-        checker.saw(granted(10, BERT, 100, 130));
-        checker.saw(granted(11, ANNA, 100, 110));
+    @DisplayName("D1: accepts concurrent grants in any order")
+    void acceptsConcurrentGrantsInAnyOrder() {
+        checker.addEntry(granted(10, BERT, 100, 130));
+        checker.addEntry(granted(11, ANNA, 100, 110));
         checker.end();
 
         assertThat(violations).isEmpty();
     }
 
     @Test
-    @DisplayName("D1: two grants with one token")
-    void grantedTwice() {
-        checker.saw(granted(10, ANNA, 100, 130));
-        checker.saw(granted(10, BERT, 100, 110));
+    @DisplayName("D1: reports two grants with one token")
+    void reportsTwoGrantsWithOneToken() {
+        checker.addEntry(granted(10, ANNA, 100, 130));
+        checker.addEntry(granted(10, BERT, 100, 110));
         checker.end();
 
         assertBroken(HistoryRule.TOKENS_IN_ORDER_OF_GRANTS);
     }
 
     @Test
-    @DisplayName("B1: two holders that believe at the same time, though a third came between")
-    void overlap() {
-        checker.saw(believed(10, ANNA, 100, 200));
-        checker.saw(believed(9, BERT, 50, 60));
-        checker.saw(believed(11, BERT, 199, 300));
+    @DisplayName("B1: reports two holders that trust their leases at the same time, in any order of entries")
+    void reportsOverlappingHolders() {
+        checker.addEntry(believed(10, ANNA, 100, 200));
+        checker.addEntry(believed(9, BERT, 50, 60));
+        checker.addEntry(believed(11, BERT, 199, 300));
         checker.end();
 
         assertBroken(HistoryRule.ONE_BELIEVER);
     }
 
     @Test
-    @DisplayName("after a loss of data or a step of the clock, grants and beliefs may be wrong, and writes may not")
-    void relaxed() {
+    @DisplayName("checks only the writes after a loss of data")
+    void checksOnlyWritesAfterALossOfData() {
         checker = new SpanChecker(Set.of(RelaxedGuarantee.DURABLE_GRANTS), violations::add);
-        checker.saw(granted(10, ANNA, 100, 130));
-        checker.saw(granted(10, BERT, 100, 110));
-        checker.saw(believed(10, ANNA, 100, 200));
-        checker.saw(believed(10, BERT, 150, 300));
+        checker.addEntry(granted(10, ANNA, 100, 130));
+        checker.addEntry(granted(10, BERT, 100, 110));
+        checker.addEntry(believed(10, ANNA, 100, 200));
+        checker.addEntry(believed(10, BERT, 150, 300));
         checker.logged(write(1, 0, 10, ANNA, 1));
         checker.logged(write(2, 0, 11, BERT, 2));
         checker.end();
@@ -171,8 +171,8 @@ class SpanCheckerTest {
     }
 
     @Test
-    @DisplayName("what the controls lose is counted, and breaks no rule")
-    void controls() {
+    @DisplayName("counts the lost updates of a control, and reports no violation")
+    void onlyCountsTheLostUpdatesOfAControl() {
         String control = WriteProtection.UNGUARDED.resource(7, 0);
         checker.logged(new LoggedWrite(control, 1, 0, 10, ANNA.toString(), 1, 0));
         checker.logged(new LoggedWrite(control, 2, 0, 9, BERT.toString(), 2, 0));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
-@DisplayName("The watch over renewals")
+@DisplayName("The watched backend")
 class WatchedBackendTest {
     private static final Duration LEASE_TIME = Duration.ofSeconds(30);
     private static final Holder HOLDER = new Holder(1, 2);
@@ -22,8 +22,8 @@ class WatchedBackendTest {
     private final WatchedBackend backend = new WatchedBackend(InMemoryLockBackend.create(), found::incrementAndGet);
 
     @Test
-    @DisplayName("B5: finds one that is sent for a holder whose release was answered, and no other")
-    void renewalAfterRelease() {
+    @DisplayName("B5: reports a renewal only after its holder's release was answered")
+    void reportsOnlyARenewalAfterTheRelease() {
         StepVerifier.create(backend.tryAcquire(new AcquireCommand("a", HOLDER, LEASE_TIME, 0, 1)))
                 .expectNextCount(1)
                 .verifyComplete();

@@ -4,19 +4,19 @@ import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.MySqlFlavour;
 import java.util.Optional;
 
-/** Where the locks are, and how their servers are run. */
+/** The lock store of a run, and the arrangement of its servers. */
 public enum ChaosTopology {
     /** One Redis. */
     STANDALONE,
-    /** Of Redis a master and two replicas, watched by three sentinels. */
+    /** A Redis master and two replicas, watched by three sentinels. */
     SENTINEL,
-    /** Of Redis three masters, each with a replica. */
+    /** Three Redis masters, each with a replica. */
     CLUSTER,
-    /** No Redis: PostgreSQL has the locks, beside the data. */
+    /** PostgreSQL has the locks, beside the data. */
     POSTGRES,
-    /** No Redis: three members of etcd have the locks. */
+    /** Three members of etcd have the locks. */
     ETCD,
-    /** No Redis: three members of ZooKeeper have the locks. */
+    /** Three members of ZooKeeper have the locks. */
     ZOOKEEPER,
     /** One MariaDB has the locks, the data and the fences. */
     MARIADB,

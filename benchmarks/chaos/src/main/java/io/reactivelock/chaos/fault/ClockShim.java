@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A library that servers preload, and that moves their wall clock by what a file says. Compiled where it is to run, for it is small.
- * Safe for use by several threads.
+ * A small library that servers preload, and that moves their wall clock by the offset in a file. It is compiled at run
+ * time. Safe for use by several threads.
  */
 final class ClockShim implements AutoCloseable {
     private static final String SOURCE = "clock.c";
@@ -63,17 +63,17 @@ final class ClockShim implements AutoCloseable {
         }
     }
 
-    /** What the process needs in its environment. */
+    /** Returns the environment variables with which a process loads the library. */
     Map<String, String> environment() {
         return Map.of("LD_PRELOAD", library.toString(), "REACTIVELOCK_CLOCK", offset.toString());
     }
 
-    /** Whether a process has loaded it; one that is linked statically never does. */
+    /** Returns whether a process has loaded the library. A statically linked process never does. */
     boolean isLoadedBy(long pid) throws IOException {
         return Files.readString(Path.of("/proc", Long.toString(pid), "maps")).contains(library.toString());
     }
 
-    /** Moves the clock, for all processes that have loaded this, to so much before or after the machine's. */
+    /** Sets the offset from the machine's clock, for all processes that have loaded the library. */
     void set(Duration ahead) {
         ByteBuffer micros =
                 ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder()).putLong(0, ahead.toNanos() / 1000);

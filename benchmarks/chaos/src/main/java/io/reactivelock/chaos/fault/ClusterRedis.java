@@ -20,7 +20,7 @@ import reactor.util.retry.Retry;
 
 /** Three masters, each with a replica. */
 final class ClusterRedis implements Deployment {
-    /** Nodes hear of each other's parts a moment later. */
+    /** Nodes learn of a change of roles a moment later. */
     private static final Retry UNTIL_SEEN =
             Retry.fixedDelay(100, Duration.ofMillis(100)).onRetryExhaustedThrow((retry, last) -> last.failure());
 
@@ -57,30 +57,30 @@ final class ClusterRedis implements Deployment {
     @Override
     public List<Fault> failovers(RedisNodes nodes) {
         return List.of(
-                Act.of(
+                FunctionFault.of(
                         "redis failover",
                         Set.of(RelaxedGuarantee.DURABLE_GRANTS),
-                        random -> nodes.alone(
+                        random -> nodes.exclusively(
                                 random, master -> replicaOf(master).flatMap(replica -> promote(replica, false)))),
-                Act.of(
+                FunctionFault.of(
                         "redis failover, writes lost",
                         Set.of(RelaxedGuarantee.DURABLE_GRANTS),
-                        random -> nodes.alone(
+                        random -> nodes.exclusively(
                                 random,
                                 master -> replicaOf(master)
                                         .flatMap(replica -> losingFailover(random, master, replica)))));
     }
 
-    /** What the master answers from its isolation on is lost with it; it comes back as a replica, without its data. */
+    /** Loses the writes that the master acknowledges after its isolation. It returns as a replica, without its data. */
     private Mono<Void> losingFailover(RandomGenerator random, RedisServer master, int replica) {
         Mono<Void> loss = stopReplication(master)
-                .then(Mono.delay(Act.between(random, 100, 500)))
+                .then(Mono.delay(FunctionFault.between(random, 100, 500)))
                 .then(RedisNodes.blocking(master::kill))
                 .then(promote(replica, true));
         return Mono.usingWhen(Mono.just(master), killed -> loss, killed -> RedisNodes.blocking(killed::restartEmpty));
     }
 
-    /** Until the master is restarted. */
+    /** Stops the replication until the master restarts. */
     private Mono<Void> stopReplication(RedisServer master) {
         return control.<Long>ask(
                         master.port(),
@@ -124,7 +124,7 @@ final class ClusterRedis implements Deployment {
         return !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.EVENTUAL_FAIL);
     }
 
-    /** Of the first node that answers. */
+    /** Returns the view of the first node that answers. */
     private Mono<List<RedisClusterNode>> anyView() {
         return Flux.fromIterable(servers())
                 .concatMap(server -> view(server.port()).onErrorComplete())

@@ -3,16 +3,16 @@ package io.reactivelock.chaos.fault;
 import java.util.List;
 import java.util.Map;
 
-/** Servers that agree on each change before anybody hears of it, with a proxy in front of each for its clients. */
+/** Servers that agree on each change before a client learns of it, each behind a proxy. */
 interface ConsensusServers extends AutoCloseable {
-    /** Where clients find them, as they take it: through the proxies. */
+    /** Returns the addresses of the proxies, in the format of the store's client. */
     String uri();
 
     String description();
 
     List<Fault> faults();
 
-    /** The kinds of faults that these cannot have here, and why. */
+    /** Returns the kinds of faults that cannot be injected into these servers, and why. */
     Map<String, String> impossible();
 
     LockLog log();

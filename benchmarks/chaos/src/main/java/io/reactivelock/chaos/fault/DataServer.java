@@ -11,7 +11,7 @@ interface DataServer extends AutoCloseable {
     /** Returns the R2DBC URL for the worker with this number: through the proxy. */
     String url(int process);
 
-    /** Returns the R2DBC URL for observers: past the proxy, and spared by the faults that choose sessions. */
+    /** Returns the R2DBC URL for observers. It bypasses the proxy, and faults that choose sessions spare it. */
     String controlUrl();
 
     String description();

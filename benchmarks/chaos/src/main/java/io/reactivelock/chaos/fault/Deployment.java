@@ -7,23 +7,23 @@ import reactor.core.publisher.Mono;
 
 /** Redis in one topology. Safe for use by several threads. */
 interface Deployment extends AutoCloseable {
-    /** With these settings, what a server has answered survives its death: the kernel has it, and the machine goes on. */
+    /** Returns settings with which an acknowledged write survives the death of the process, but not of the machine. */
     static String[] persistent() {
         return new String[] {"appendonly yes", "appendfsync no"};
     }
 
     ChaosTopology topology();
 
-    /** As Lettuce reads it, past the proxies. */
+    /** Returns the URI for Lettuce, without the proxies. */
     String uri();
 
-    /** All that store locks, masters and replicas. */
+    /** Returns all servers that store locks: masters and replicas. */
     List<RedisServer> servers();
 
-    /** Ports of the servers that grant locks now. */
+    /** Returns the ports of the servers that grant locks now. */
     Mono<Set<Integer>> masters();
 
-    /** Completes once none but the masters would grant a lock; with an error if that does not come about. */
+    /** Completes once only the masters would grant a lock, and fails if that state is not reached. */
     default Mono<Void> settled() {
         return Mono.empty();
     }

@@ -35,13 +35,13 @@ import reactor.util.retry.Retry;
 final class EtcdLog implements LockLog, AutoCloseable {
     private static final String MARK = "mark";
     private static final String LOCKS = "lock/";
-    /** Between the name of a lock and a holder. */
+    /** The separator between the lock name and the holder in a key. */
     private static final char HOLDER = 0;
 
     private static final ByteString FIRST = ByteString.copyFrom(new byte[1]);
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
-    /** A member may be on its way up, or an election under way. */
+    /** A member may be restarting, or an election may be running. */
     private static final Retry RETRY = Retry.fixedDelay(240, Duration.ofMillis(500));
 
     private final List<ManagedChannel> members;
@@ -55,7 +55,7 @@ final class EtcdLog implements LockLog, AutoCloseable {
                 .toList();
     }
 
-    /** Asks one member after the other, whatever they answer. */
+    /** Sends each request to the next member in turn. */
     private <T> Mono<T> ask(Function<Channel, T> question) {
         return Mono.fromCallable(
                         () -> question.apply(members.get(Math.floorMod(asked.getAndIncrement(), members.size()))))
@@ -74,7 +74,7 @@ final class EtcdLog implements LockLog, AutoCloseable {
                 .getRevision());
     }
 
-    /** Lets the members refuse all writes that need space, or take them again. */
+    /** Raises or clears the alarm under which the members refuse all writes that need space. */
     Mono<Void> alarm(AlarmAction action) {
         return ask(member -> MaintenanceGrpc.newBlockingStub(member)
                         .withDeadlineAfter(REPLY_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
@@ -127,7 +127,7 @@ final class EtcdLog implements LockLog, AutoCloseable {
         int holder = key.indexOf(HOLDER) + 1;
         if (key.equals(MARK)) {
             changes.add(new Marked(Long.parseLong(changed.getValue().toStringUtf8())));
-        } else if (holder > LOCKS.length() + 1) { // otherwise of a lease, or the last token of a lock
+        } else if (holder > LOCKS.length() + 1) { // other keys belong to a lease, or to the last token of a lock
             String lock = key.substring(LOCKS.length(), holder - 1);
             String place = key.substring(holder);
             if (event.getType() == Event.EventType.DELETE) {

@@ -15,7 +15,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
 
-/** Three members of etcd. Among themselves they talk directly: each has one address for all others. */
+/** Three members of etcd. They talk to each other without proxies, because each has one address for all its peers. */
 final class EtcdNodes implements ConsensusServers {
     private static final int MEMBERS = 3;
 
@@ -56,7 +56,7 @@ final class EtcdNodes implements ConsensusServers {
                         () -> member.pid().orElseThrow(), () -> isLeader(member), member::kill, member::restart))
                 .toList();
         List<Fault> faults = new ArrayList<>(new MemberFaults("etcd", targets).all());
-        faults.add(Act.of("etcd out of space", this::full));
+        faults.add(FunctionFault.of("etcd out of space", this::full));
         faults.addAll(TcpKinds.of("etcd", links));
         return faults;
     }
@@ -69,10 +69,12 @@ final class EtcdNodes implements ConsensusServers {
         }
     }
 
-    /** The alarm that a member raises whose storage has reached its quota. */
+    /** Raises the alarm of a member that has reached its storage quota. */
     private Mono<Void> full(RandomGenerator random) {
-        return Act.during(
-                Act.between(random, 50, 900), log.alarm(AlarmAction.ACTIVATE), log.alarm(AlarmAction.DEACTIVATE));
+        return FunctionFault.during(
+                FunctionFault.between(random, 50, 900),
+                log.alarm(AlarmAction.ACTIVATE),
+                log.alarm(AlarmAction.DEACTIVATE));
     }
 
     @Override

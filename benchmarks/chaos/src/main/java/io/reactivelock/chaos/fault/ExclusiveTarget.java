@@ -3,7 +3,7 @@ package io.reactivelock.chaos.fault;
 import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.publisher.Mono;
 
-/** Admits one fault at a time to a target. A second one fails at once: waiting would let faults pile up. */
+/** Admits one fault at a time to a target. A second fault fails at once, because waiting would let faults pile up. */
 final class ExclusiveTarget {
     private final String target;
     private final AtomicBoolean taken = new AtomicBoolean();
@@ -12,7 +12,7 @@ final class ExclusiveTarget {
         this.target = target;
     }
 
-    Mono<Void> alone(Mono<Void> fault) {
+    Mono<Void> exclusively(Mono<Void> fault) {
         return Mono.using(this::take, exclusive -> fault, exclusive -> taken.set(false), false);
     }
 

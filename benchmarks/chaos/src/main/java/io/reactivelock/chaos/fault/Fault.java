@@ -4,22 +4,21 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import reactor.core.publisher.Mono;
 
-/** One way to do harm. Safe for use by several threads. Several may be in force at the same time. */
+/** One kind of harm. Several faults may be active at the same time. Safe for use by several threads. */
 public interface Fault {
-    /** Returns what it is, as in "redis kill -9"; faults are counted by it. */
+    /** Returns the name under which the report counts this fault, such as "redis kill -9". */
     String kind();
 
-    /** Returns the guarantees that histories need not give while it is in force. */
+    /** Returns the guarantees that histories need not keep while this fault is active. */
     Set<RelaxedGuarantee> relaxed();
 
     /**
-     * Harms and heals again, in bounded time.
+     * Applies the harm and heals it, in bounded time.
      *
-     * <p>Nothing happens before subscription; each subscription is a harm of its own. Completes when healed; errors if it could
-     * not be injected. A cancel heals, too. Delivered on any thread.
+     * <p>Each subscription injects the fault anew, and a cancel heals it too. Signals arrive on any thread.
      *
-     * @param random source of its random choices
-     * @return completion
+     * @param random the source of the fault's random choices
+     * @return a {@code Mono} that completes when the fault is healed, and fails if it could not be injected
      */
     Mono<Void> inject(RandomGenerator random);
 }

@@ -24,7 +24,7 @@ public record Faults(List<Fault> possible, Map<String, String> impossible) {
     /**
      * Returns every fault that these targets can suffer.
      *
-     * @param targets what is harmed
+     * @param targets the servers and workers to harm
      * @return the faults
      */
     public static Faults all(Targets targets) {

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /**
- * Servers to harm: those with the locks, and an SQL server with the data, with a proxy in front of each. All persist
- * enough to survive the death of their processes, not of the machine.
+ * The servers to harm: the lock store and an SQL server with the data, each behind a proxy. Their data survives the
+ * death of their processes, but not of the machine.
  *
- * <p>Safe for use by several threads. Starting and closing block, for a minute at most.
+ * <p>Safe for use by several threads. Starting and closing block for at most a minute.
  */
 public final class FaultyServers implements AutoCloseable {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
@@ -54,8 +54,8 @@ public final class FaultyServers implements AutoCloseable {
     /**
      * Starts the servers and the proxies.
      *
-     * @param topology how Redis is run
-     * @return the servers; they end when it is closed, at the latest with the JVM
+     * @param topology the lock store and its arrangement
+     * @return the servers, which end with {@link #close} or with the JVM
      */
     public static FaultyServers start(ChaosTopology topology) {
         return new FaultyServers(topology);
@@ -81,7 +81,7 @@ public final class FaultyServers implements AutoCloseable {
         try {
             return clock.orElseThrow().isLoadedBy(server.pid().orElseThrow());
         } catch (IOException e) {
-            return false; // no Linux
+            return false; // only Linux has this file
         }
     }
 
@@ -96,7 +96,7 @@ public final class FaultyServers implements AutoCloseable {
         return resource;
     }
 
-    /** Returns where workers find the locks: through the proxies. */
+    /** Returns the address at which workers reach the lock store through the proxies. */
     public RedisAddress redis() {
         Map<Integer, Integer> proxies = new HashMap<>();
         for (int i = 0; i < redisLinks.size(); i++) {
@@ -116,14 +116,14 @@ public final class FaultyServers implements AutoCloseable {
     }
 
     /**
-     * Returns the R2DBC URL of the data for observers: past the proxy, and spared by the faults that choose sessions.
-     * The death of the server ends these sessions, too.
+     * Returns the R2DBC URL of the data for observers. It bypasses the proxy, and faults that choose sessions spare it.
+     * The death of the server ends these sessions too.
      */
     public String controlUrl() {
         return data.controlUrl();
     }
 
-    /** Returns which servers these are, for people. */
+    /** Describes the servers for the progress output. */
     public String description() {
         return Stream.concat(
                         nodes.deployment().servers().stream().map(RedisServer::description),
@@ -133,8 +133,8 @@ public final class FaultyServers implements AutoCloseable {
     }
 
     /**
-     * Asks which servers grant locks. Where the answer has changed, there was a failover, and what was not replicated
-     * is lost; a loaded machine can bring that about without a fault.
+     * Asks which servers grant locks. A changed answer means a failover, which loses unreplicated writes. A loaded
+     * machine can cause a failover without a fault.
      *
      * @return the ports of the masters
      */
@@ -143,9 +143,9 @@ public final class FaultyServers implements AutoCloseable {
     }
 
     /**
-     * Before a calm span, in which no lock may be granted twice.
+     * Waits for stable roles before a calm span, in which no lock may be granted twice.
      *
-     * @return completes once none but the masters would grant a lock; with an error if that does not come about
+     * @return a {@code Mono} that completes once only the masters would grant a lock, and fails otherwise
      */
     public Mono<Void> settled() {
         return nodes.deployment().settled();
@@ -155,7 +155,7 @@ public final class FaultyServers implements AutoCloseable {
         return nodes;
     }
 
-    /** Returns the servers' own record of who had which lock, where they have one. */
+    /** Returns the servers' own log of lock holders, if they have one. */
     public Optional<LockLog> log() {
         return consensus.map(ConsensusServers::log);
     }

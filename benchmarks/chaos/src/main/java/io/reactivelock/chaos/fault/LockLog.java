@@ -4,22 +4,22 @@ import java.util.List;
 import reactor.core.publisher.Mono;
 
 /**
- * What the servers of a lock have carried out, in the order in which all of them did: their own record of who had which lock. Safe for use by several
- * threads.
+ * The lock servers' own record of the holders of each lock, in the order on which the servers agreed. Safe for use by
+ * several threads.
  */
 public interface LockLog {
     /**
-     * Writes the time into the log, so that what follows there is known to be later.
+     * Writes the time into the log, so that all following changes are known to be later.
      *
-     * @return where in the log that is; errors while the servers write nothing
+     * @return the position of the mark, or an error while the servers accept no writes
      */
     Mono<Long> mark();
 
     /**
-     * Reads the log. Waits for servers that are on their way up.
+     * Reads the log. Waits for servers that are restarting.
      *
-     * @param position where to begin: behind a mark
-     * @return all changes from there up to now
+     * @param position the position of a mark
+     * @return all changes from that mark until now
      */
     Mono<List<Change>> after(long position);
 
@@ -27,26 +27,26 @@ public interface LockLog {
     sealed interface Change {}
 
     /**
-     * Somebody has taken a place in the queue for a lock. Whoever has the first one has the lock.
+     * A client has taken a place in the queue of a lock. The client in the first place holds the lock.
      *
      * @param lock the name of the lock
-     * @param place names the place; no other of this lock is called so
-     * @param token where in the log that is, and so the fencing token of whoever has it
+     * @param place the name of the place, which is unique for this lock
+     * @param token the position in the log, which is also the client's fencing token
      */
     record Entered(String lock, String place, long token) implements Change {}
 
     /**
-     * A place has gone, by whatever cause.
+     * A place has been removed, for any reason.
      *
      * @param lock the name of the lock
-     * @param place names the place
+     * @param place the name of the place
      */
     record Left(String lock, String place) implements Change {}
 
     /**
-     * The time was written.
+     * A time mark.
      *
-     * @param nanoTime what {@link System#nanoTime} was before
+     * @param nanoTime the value of {@link System#nanoTime} before the mark was written
      */
     record Marked(long nanoTime) implements Change {}
 }

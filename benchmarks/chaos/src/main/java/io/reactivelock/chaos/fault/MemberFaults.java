@@ -12,7 +12,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** What harms members that elect a leader among themselves; one at a time, so that the others are enough to go on. */
+/** Faults of members that elect a leader. Only one fault is active at a time, so that a majority can continue. */
 final class MemberFaults {
     private static final int MAX_OUTAGE_MILLIS = 2_000;
     /** Longer than an election takes, so that a leader finds itself replaced. */
@@ -25,7 +25,7 @@ final class MemberFaults {
     /** A member as a target. */
     record Member(LongSupplier pid, BooleanSupplier leads, Runnable kill, Runnable restart) {}
 
-    /** What is done to one member, until it ends. */
+    /** A harm to one member, which completes when it is healed. */
     interface Harm {
         Mono<Void> to(Member member, RandomGenerator random);
     }
@@ -40,10 +40,10 @@ final class MemberFaults {
         List<Fault> faults = new ArrayList<>();
         faults.addAll(ofOne("kill -9", MemberFaults::killed));
         faults.addAll(ofOne("SIGSTOP", MemberFaults::stopped));
-        faults.add(Act.of(
+        faults.add(FunctionFault.of(
                 server + " restart of all",
-                random -> exclusive.alone(
-                        Act.during(Duration.ZERO, ofAll(member -> member.kill), ofAll(member -> member.restart)))));
+                random -> exclusive.exclusively(FunctionFault.during(
+                        Duration.ZERO, ofAll(member -> member.kill), ofAll(member -> member.restart)))));
         return faults;
     }
 
@@ -53,18 +53,18 @@ final class MemberFaults {
                 .then();
     }
 
-    /** The fault of any member, and that of the leader. */
+    /** Returns two faults with this harm: one for any member, and one for the leader. */
     List<Fault> ofOne(String kind, Harm harm) {
         return List.of(
-                Act.of(server + " " + kind, random -> alone(random, one -> true, harm)),
-                Act.of(
+                FunctionFault.of(server + " " + kind, random -> exclusively(random, one -> true, harm)),
+                FunctionFault.of(
                         server + " " + kind + " of the leader",
-                        random -> alone(random, one -> one.leads.getAsBoolean(), harm)));
+                        random -> exclusively(random, one -> one.leads.getAsBoolean(), harm)));
     }
 
-    private Mono<Void> alone(RandomGenerator random, Predicate<Member> which, Harm harm) {
+    private Mono<Void> exclusively(RandomGenerator random, Predicate<Member> which, Harm harm) {
         int first = random.nextInt(members.size());
-        return exclusive.alone(Flux.range(first, members.size())
+        return exclusive.exclusively(Flux.range(first, members.size())
                 .map(i -> members.get(i % members.size()))
                 .publishOn(Schedulers.boundedElastic())
                 .filter(which)
@@ -74,13 +74,13 @@ final class MemberFaults {
     }
 
     private static Mono<Void> killed(Member member, RandomGenerator random) {
-        return Act.during(
-                Act.between(random, 0, MAX_OUTAGE_MILLIS),
+        return FunctionFault.during(
+                FunctionFault.between(random, 0, MAX_OUTAGE_MILLIS),
                 RedisNodes.blocking(member.kill),
                 RedisNodes.blocking(member.restart));
     }
 
     private static Mono<Void> stopped(Member member, RandomGenerator random) {
-        return ProcessSignals.stop(Act.between(random, 50, MAX_STALL_MILLIS), member.pid.getAsLong());
+        return ProcessSignals.stop(FunctionFault.between(random, 50, MAX_STALL_MILLIS), member.pid.getAsLong());
     }
 }

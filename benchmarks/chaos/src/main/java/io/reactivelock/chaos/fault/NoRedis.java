@@ -5,11 +5,7 @@ import java.util.List;
 import java.util.Set;
 import reactor.core.publisher.Mono;
 
-/**
- * No server: the locks are elsewhere.
- *
- * @param topology where
- */
+/** The deployment of a topology without Redis. */
 record NoRedis(ChaosTopology topology) implements Deployment {
 
     @Override

@@ -1,6 +1,6 @@
 package io.reactivelock.chaos.fault;
 
-/** A fault was not injected, for its target was not there, or another fault had it. Expected, and so without a stack trace. */
+/** A fault was not injected, because its target was missing or busy. That is expected, so it has no stack trace. */
 final class NotInjectedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

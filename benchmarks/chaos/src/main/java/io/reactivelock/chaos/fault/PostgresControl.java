@@ -11,9 +11,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** Talks to PostgreSQL, past the proxy, each time over a new connection, which faults spare. */
+/** Talks to PostgreSQL without the proxy. Each call opens a new connection, which faults spare. */
 final class PostgresControl {
-    /** What {@code application_name} says of connections that faults spare. */
+    /** The {@code application_name} of the connections that faults spare. */
     static final String SPARED = "benchmarks-chaos-control";
 
     private static final Duration CONNECT = Duration.ofSeconds(2);
@@ -34,7 +34,7 @@ final class PostgresControl {
         return Mono.usingWhen(connections.create(), work, Connection::close).timeout(PATIENCE);
     }
 
-    /** The first column of all rows. */
+    /** Returns the first column of all rows. */
     <T> Flux<T> query(Class<T> type, String sql) {
         return use(connection -> query(connection, type, sql).collectList()).flatMapIterable(rows -> rows);
     }

@@ -8,7 +8,7 @@ import java.util.random.RandomGenerator;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** What harms the PostgreSQL server. */
+/** Faults of the PostgreSQL server. */
 final class PostgresFaults {
     private static final int MAX_STALL_MILLIS = 700;
     private static final String CLIENTS =
@@ -27,23 +27,23 @@ final class PostgresFaults {
     static List<Fault> of(PostgresServer server, PostgresControl control) {
         PostgresFaults faults = new PostgresFaults(server, control);
         return List.of(
-                Act.of("postgres kill -9", faults::killed),
-                Act.of("postgres kill -9 of a session", faults::sessionKilled),
-                Act.of("postgres SIGSTOP", faults::stopped),
-                Act.of("pg_terminate_backend", random -> faults.signal(random, "pg_terminate_backend", "")),
-                Act.of(
+                FunctionFault.of("postgres kill -9", faults::killed),
+                FunctionFault.of("postgres kill -9 of a session", faults::sessionKilled),
+                FunctionFault.of("postgres SIGSTOP", faults::stopped),
+                FunctionFault.of("pg_terminate_backend", random -> faults.signal(random, "pg_terminate_backend", "")),
+                FunctionFault.of(
                         "pg_cancel_backend",
                         random -> faults.signal(random, "pg_cancel_backend", "AND state = 'active'")),
-                Act.of("connection-pool starvation", faults::starved));
+                FunctionFault.of("connection-pool starvation", faults::starved));
     }
 
     private Mono<Void> killed(RandomGenerator random) {
-        return exclusive.alone(RedisNodes.blocking(server::restart));
+        return exclusive.exclusively(RedisNodes.blocking(server::restart));
     }
 
-    /** The main process then ends all sessions, and recovers as from a crash of all. */
+    /** Kills one session. PostgreSQL then ends all sessions, and recovers as after a crash. */
     private Mono<Void> sessionKilled(RandomGenerator random) {
-        return exclusive.alone(control.query(Integer.class, "SELECT pid " + CLIENTS)
+        return exclusive.exclusively(control.query(Integer.class, "SELECT pid " + CLIENTS)
                 .collectList()
                 .flatMap(pids -> pids.isEmpty()
                         ? Mono.<Void>error(new NotInjectedException("no session is open"))
@@ -52,10 +52,12 @@ final class PostgresFaults {
     }
 
     private Mono<Void> stopped(RandomGenerator random) {
-        return exclusive.alone(Mono.fromCallable(this::processes)
+        return exclusive.exclusively(Mono.fromCallable(this::processes)
                 .subscribeOn(Schedulers.boundedElastic())
                 .flatMap(children -> ProcessSignals.stop(
-                        Act.between(random, 50, MAX_STALL_MILLIS), server.pid().orElseThrow(), children)));
+                        FunctionFault.between(random, 50, MAX_STALL_MILLIS),
+                        server.pid().orElseThrow(),
+                        children)));
     }
 
     private long[] processes() {
@@ -66,7 +68,7 @@ final class PostgresFaults {
                 .toArray();
     }
 
-    /** To some of the clients' sessions, or to all. */
+    /** Signals some of the clients' sessions, or all. */
     private Mono<Void> signal(RandomGenerator random, String function, String condition) {
         String share = random.nextInt(4) == 0 ? "1" : "0.4";
         String sql = "SELECT count(%s(pid)) FROM (SELECT pid %s %s AND random() < %s) chosen"
@@ -80,7 +82,7 @@ final class PostgresFaults {
 
     /** Every guarded write waits for its fence, and keeps its connection, until the pools have none left. */
     private Mono<Void> starved(RandomGenerator random) {
-        Duration time = Act.between(random, 100, 1_500);
+        Duration time = FunctionFault.between(random, 100, 1_500);
         return control.query(
                         String.class,
                         "SELECT format('%I.%I', schemaname, tablename) FROM pg_tables WHERE tablename = 'fencing_guard'")
@@ -89,7 +91,7 @@ final class PostgresFaults {
                 .flatMap(table -> control.use(connection -> locked(connection, table, time)));
     }
 
-    /** Where this is cancelled, or the connection is lost, the server rolls back. */
+    /** Locks the table for a time. After a cancel or a lost connection, the server rolls back. */
     private static Mono<Void> locked(Connection connection, String table, Duration time) {
         return Mono.from(connection.beginTransaction())
                 .then(PostgresControl.execute(connection, "SET LOCAL lock_timeout = '1s'"))

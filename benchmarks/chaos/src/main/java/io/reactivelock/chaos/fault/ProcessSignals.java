@@ -10,11 +10,11 @@ import java.util.stream.LongStream;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** Sends signals to processes, which need not be children of this one. */
+/** Sends signals to processes, which need not be children of this JVM. */
 final class ProcessSignals {
     /**
-     * Stops the first process, and the others as far as they are there, and lets them go on. It is the shell that waits, so that they go
-     * on even if this JVM ends meanwhile.
+     * A script that stops the first process and any others that exist, and resumes them later. The shell does the
+     * waiting, so that they resume even if this JVM ends meanwhile.
      */
     private static final String STOP = """
             trap '' INT HUP TERM
@@ -30,12 +30,12 @@ final class ProcessSignals {
     private ProcessSignals() {}
 
     /**
-     * Stops processes with SIGSTOP and lets them go on with SIGCONT, in that time even if this is cancelled.
+     * Stops processes with SIGSTOP, and resumes them with SIGCONT after the time, even after a cancel.
      *
-     * @param time for how long
-     * @param pid has to be there
-     * @param others are stopped with it, if they are there
-     * @return completes when they go on
+     * @param time the length of the stop
+     * @param pid a process that must exist
+     * @param others further processes, which are stopped if they exist
+     * @return a {@code Mono} that completes when the processes have resumed
      */
     static Mono<Void> stop(Duration time, long pid, long... others) {
         return Mono.fromCallable(() -> startShell(time, pid, others))

@@ -7,11 +7,11 @@ import io.lettuce.core.resource.MappingSocketAddressResolver;
 import java.util.Map;
 
 /**
- * Where workers find Redis. The servers of Sentinel and of a Cluster announce their own addresses, so the client has to translate
- * them to those of the proxies. Immutable; made of plain values, so that it can be handed to another process.
+ * The address of the lock store. Sentinel and Cluster announce the servers' own addresses, so the client must map them
+ * to the proxies. The record has only plain values, so that it can be sent to another process.
  *
- * @param topology how Redis is run
- * @param uri as Lettuce reads it: of the server, of the sentinels, of a node of the Cluster; or of all members of etcd or ZooKeeper
+ * @param topology the lock store and its arrangement
+ * @param uri Lettuce's URI of the server, the sentinels or a Cluster node, or the members of etcd or ZooKeeper
  * @param proxies the port of the proxy for the port of each server
  */
 public record RedisAddress(ChaosTopology topology, String uri, Map<Integer, Integer> proxies) {
@@ -20,9 +20,9 @@ public record RedisAddress(ChaosTopology topology, String uri, Map<Integer, Inte
     }
 
     /**
-     * Starts what a Lettuce client is to be made with, so that it connects to the proxies instead of the servers.
+     * Creates resources with which a Lettuce client connects to the proxies instead of the servers.
      *
-     * @return resources, for the caller to shut down
+     * @return resources that the caller must shut down
      */
     public ClientResources resources() {
         return ClientResources.builder()

@@ -16,7 +16,9 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** Talks to single servers, past the proxies, each time over a new connection, for the servers come and go. */
+/**
+ * Talks to single servers without the proxies. Each call opens a new connection, because faults restart the servers.
+ */
 final class RedisControl implements AutoCloseable {
     static final String HOST = "127.0.0.1";
 
@@ -33,7 +35,7 @@ final class RedisControl implements AutoCloseable {
                 .build());
     }
 
-    /** Completes empty where the command has no result, too. */
+    /** Sends a command, and completes empty if it has no result. */
     <T> Mono<T> ask(int port, Function<RedisReactiveCommands<String, String>, Publisher<T>> question) {
         return Mono.usingWhen(
                         connect(port),
@@ -42,7 +44,7 @@ final class RedisControl implements AutoCloseable {
                 .timeout(PATIENCE);
     }
 
-    /** Again and again, for it has to be done as soon as the server is there. */
+    /** Repeats a healing command until the server is back. */
     Mono<Void> heal(int port, Function<RedisReactiveCommands<String, String>, Publisher<?>> order) {
         return ask(port, redis -> Mono.from(order.apply(redis)).then()).retryWhen(UNTIL_HEALED);
     }
@@ -56,7 +58,7 @@ final class RedisControl implements AutoCloseable {
         return Mono.fromCompletionStage(() -> client.connectAsync(StringCodec.UTF8, uri));
     }
 
-    /** A command that Lettuce has no method for, and whose reply is OK. */
+    /** Sends a command that replies OK, and for which Lettuce has no method. */
     static Mono<String> command(RedisReactiveCommands<String, String> redis, CommandType command, String... arguments) {
         CommandArgs<String, String> all = new CommandArgs<>(StringCodec.UTF8);
         for (String argument : arguments) {

@@ -14,10 +14,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
-/** What harms a Redis server, in every topology. Stalls are shorter than what makes others take a server for dead. */
+/** Faults of a Redis server, in every topology. Stalls are too short for other nodes to take the server for dead. */
 final class RedisFaults {
     private static final int MAX_STALL_MILLIS = 700;
-    /** At most this much is evicted, or all; a lock takes a few hundred bytes. */
+    /** The most bytes to evict. A lock takes a few hundred bytes. */
     private static final int MAX_EVICTED_BYTES = 100_000;
 
     private static final Pattern USED_MEMORY = Pattern.compile("used_memory:(\\d+)");
@@ -32,16 +32,18 @@ final class RedisFaults {
         RedisFaults faults = new RedisFaults(nodes);
         Set<RelaxedGuarantee> dataLoss = Set.of(RelaxedGuarantee.DURABLE_GRANTS);
         return List.of(
-                Act.of("redis kill -9", nodes.relaxedByDeath(), faults::killed),
-                Act.of("redis restart without data", dataLoss, faults::emptied),
-                Act.of("redis SIGSTOP", faults::stopped),
-                Act.of("redis DEBUG SLEEP", faults::asleep),
-                Act.of("redis CLIENT PAUSE", faults::paused),
-                Act.of("redis FLUSHALL", dataLoss, random -> faults.order(random, redis -> redis.flushall())),
-                Act.of("redis eviction", dataLoss, faults::evicted),
-                Act.of("redis SCRIPT FLUSH", random -> faults.order(random, redis -> redis.scriptFlush())),
-                Act.of("redis CLIENT KILL normal", random -> faults.killClients(random, KillArgs.Builder.typeNormal())),
-                Act.of(
+                FunctionFault.of("redis kill -9", nodes.relaxedByDeath(), faults::killed),
+                FunctionFault.of("redis restart without data", dataLoss, faults::emptied),
+                FunctionFault.of("redis SIGSTOP", faults::stopped),
+                FunctionFault.of("redis DEBUG SLEEP", faults::asleep),
+                FunctionFault.of("redis CLIENT PAUSE", faults::paused),
+                FunctionFault.of("redis FLUSHALL", dataLoss, random -> faults.order(random, redis -> redis.flushall())),
+                FunctionFault.of("redis eviction", dataLoss, faults::evicted),
+                FunctionFault.of("redis SCRIPT FLUSH", random -> faults.order(random, redis -> redis.scriptFlush())),
+                FunctionFault.of(
+                        "redis CLIENT KILL normal",
+                        random -> faults.killClients(random, KillArgs.Builder.typeNormal())),
+                FunctionFault.of(
                         "redis CLIENT KILL pubsub",
                         random -> faults.killClients(random, KillArgs.Builder.typePubsub())));
     }
@@ -55,32 +57,32 @@ final class RedisFaults {
     }
 
     private Mono<Void> dead(RandomGenerator random, Consumer<RedisServer> restart) {
-        return nodes.alone(
+        return nodes.exclusively(
                 random,
-                master -> Act.during(
-                        Act.between(random, 0, 300),
+                master -> FunctionFault.during(
+                        FunctionFault.between(random, 0, 300),
                         RedisNodes.blocking(master::kill),
                         RedisNodes.blocking(() -> restart.accept(master))));
     }
 
     private Mono<Void> stopped(RandomGenerator random) {
-        return nodes.alone(
+        return nodes.exclusively(
                 random,
                 master -> ProcessSignals.stop(stall(random), master.pid().orElseThrow()));
     }
 
     private Mono<Void> asleep(RandomGenerator random) {
         String seconds = Double.toString(stall(random).toMillis() / 1000.0);
-        return nodes.alone(
+        return nodes.exclusively(
                 random,
                 master -> ask(master, redis -> RedisControl.command(redis, CommandType.DEBUG, "SLEEP", seconds)));
     }
 
-    /** Ends by itself. */
+    /** Pauses the clients. The pause ends by itself. */
     private Mono<Void> paused(RandomGenerator random) {
         Duration time = stall(random);
         String clients = random.nextBoolean() ? "ALL" : "WRITE";
-        return nodes.alone(
+        return nodes.exclusively(
                 random,
                 master -> ask(
                                 master,
@@ -90,14 +92,14 @@ final class RedisFaults {
                         .then());
     }
 
-    /** Redis drops keys of its choice until it fits; where it cannot, it refuses writes until this is healed. */
+    /** Lowers the memory limit. Redis evicts keys until it fits, or else refuses writes until the limit is restored. */
     private Mono<Void> evicted(RandomGenerator random) {
         String policy = random.nextBoolean() ? "allkeys-random" : "allkeys-lru";
         int bytes = random.nextInt(1, MAX_EVICTED_BYTES);
-        return nodes.alone(
+        return nodes.exclusively(
                 random,
-                master -> Act.during(
-                        Act.between(random, 10, 200),
+                master -> FunctionFault.during(
+                        FunctionFault.between(random, 10, 200),
                         ask(
                                 master,
                                 redis -> redis.configSet("maxmemory-policy", policy)
@@ -132,6 +134,6 @@ final class RedisFaults {
     }
 
     private static Duration stall(RandomGenerator random) {
-        return Act.between(random, 50, MAX_STALL_MILLIS);
+        return FunctionFault.between(random, 50, MAX_STALL_MILLIS);
     }
 }

@@ -10,11 +10,11 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The servers of Redis as targets.
+ * The Redis servers as targets of faults.
  *
  * @param deployment the servers
- * @param control talks to them
- * @param exclusive admits one fault at a time of those that stop, end or replace a server
+ * @param control sends commands to the servers
+ * @param exclusive admits only one fault at a time that stops, ends or replaces a server
  */
 record RedisNodes(Deployment deployment, RedisControl control, ExclusiveTarget exclusive) {
     RedisNodes(Deployment deployment, RedisControl control) {
@@ -31,11 +31,11 @@ record RedisNodes(Deployment deployment, RedisControl control, ExclusiveTarget e
     }
 
     /** Harms a master while no other fault stops, ends or replaces a server. */
-    Mono<Void> alone(RandomGenerator random, Function<RedisServer, Mono<Void>> fault) {
-        return exclusive.alone(master(random).flatMap(fault));
+    Mono<Void> exclusively(RandomGenerator random, Function<RedisServer, Mono<Void>> fault) {
+        return exclusive.exclusively(master(random).flatMap(fault));
     }
 
-    /** One of the servers that grant locks now. */
+    /** Returns a random server that grants locks now. */
     Mono<RedisServer> master(RandomGenerator random) {
         return deployment.masters().map(masters -> {
             List<RedisServer> servers = deployment.servers().stream()
@@ -45,7 +45,9 @@ record RedisNodes(Deployment deployment, RedisControl control, ExclusiveTarget e
         });
     }
 
-    /** What the death of a server relaxes. A replica may be promoted before the server is back. */
+    /**
+     * Returns the guarantees that the death of a server relaxes. A replica may be promoted before the server is back.
+     */
     Set<RelaxedGuarantee> relaxedByDeath() {
         return deployment.topology() == ChaosTopology.STANDALONE ? Set.of() : Set.of(RelaxedGuarantee.DURABLE_GRANTS);
     }

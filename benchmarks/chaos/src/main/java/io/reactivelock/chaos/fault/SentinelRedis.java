@@ -39,7 +39,7 @@ final class SentinelRedis implements Deployment {
                 .map(Set::of);
     }
 
-    /** A former master that nobody has demoted goes on granting, whatever the sentinels say. */
+    /** A former master keeps granting locks until it is demoted, even after the sentinels have replaced it. */
     @Override
     public Mono<Void> settled() {
         return step(redis::awaitOneMaster);
@@ -48,36 +48,36 @@ final class SentinelRedis implements Deployment {
     @Override
     public List<Fault> failovers(RedisNodes nodes) {
         return List.of(
-                Act.of(
+                FunctionFault.of(
                         "redis failover",
                         Set.of(RelaxedGuarantee.DURABLE_GRANTS),
-                        random -> nodes.alone(random, master -> orderlyFailover(master))),
-                Act.of(
+                        random -> nodes.exclusively(random, master -> orderlyFailover(master))),
+                FunctionFault.of(
                         "redis failover, writes lost",
                         Set.of(RelaxedGuarantee.DURABLE_GRANTS),
-                        random -> nodes.alone(random, master -> losingFailover(random, master))));
+                        random -> nodes.exclusively(random, master -> losingFailover(random, master))));
     }
 
     private Mono<Void> orderlyFailover(RedisServer master) {
         return Mono.usingWhen(Mono.just(master), former -> step(redis::failOver), former -> step(() -> follow(former)));
     }
 
-    /** What the master answers from its isolation on is lost with it. */
+    /** Loses the writes that the master acknowledges after its isolation. */
     private Mono<Void> losingFailover(RandomGenerator random, RedisServer master) {
         Mono<Void> loss = step(redis::stopReplication)
-                .then(Mono.delay(Act.between(random, 100, 500)))
+                .then(Mono.delay(FunctionFault.between(random, 100, 500)))
                 .then(step(master::kill))
                 .then(step(redis::failOver));
         return Mono.usingWhen(Mono.just(master), killed -> loss, killed -> step(() -> comeBack(killed)));
     }
 
-    /** Without the order to replicate nothing, and without the writes that were lost. */
+    /** Restarts the killed master with replication enabled, and without the lost writes. */
     private void comeBack(RedisServer killed) {
         killed.restartEmpty();
         follow(killed);
     }
 
-    /** Also after a failover that failed halfway: what the former master grants as long as nobody demotes it, is granted twice. */
+    /** Demotes the former master, also after an incomplete failover. Until then, its locks can be granted twice. */
     private void follow(RedisServer former) {
         if (redis.masterPort() != former.port()) {
             redis.demote(former.port());

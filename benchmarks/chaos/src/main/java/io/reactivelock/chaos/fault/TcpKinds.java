@@ -10,8 +10,8 @@ import java.util.random.RandomGenerator;
 import reactor.core.publisher.Mono;
 
 /**
- * What networks do. Bytes that were dropped are never followed by others on the same connection, for TCP does not do that either: it
- * sends again, or the connection ends.
+ * Network faults. As in TCP, no bytes follow dropped bytes on a connection: they are sent again, or the connection
+ * ends.
  */
 final class TcpKinds {
     private static final int MAX_CUT_BYTES = 400;
@@ -38,7 +38,7 @@ final class TcpKinds {
     }
 
     private Fault kind(String kind, Function<RandomGenerator, Mono<Void>> act) {
-        return Act.of("tcp " + kind + ", " + server, act);
+        return FunctionFault.of("tcp " + kind + ", " + server, act);
     }
 
     private TcpLink any(RandomGenerator random) {
@@ -46,16 +46,16 @@ final class TcpKinds {
     }
 
     private Mono<Void> delayed(RandomGenerator random) {
-        Duration delay = Act.between(random, 2, 250);
-        return standing(random, Act.between(random, 200, 900), proxy -> {
+        Duration delay = FunctionFault.between(random, 2, 250);
+        return standing(random, FunctionFault.between(random, 200, 900), proxy -> {
             proxy.delayRequests(delay);
             proxy.delayReplies(delay);
         });
     }
 
-    /** Nothing gets through for a while; then TCP has sent it again. */
+    /** Holds all bytes for a while, and then delivers them like a retransmission. */
     private Mono<Void> dropped(RandomGenerator random) {
-        return standing(random, Act.between(random, 100, 900), proxy -> {
+        return standing(random, FunctionFault.between(random, 100, 900), proxy -> {
             proxy.holdRequests();
             proxy.holdReplies();
         });
@@ -64,8 +64,8 @@ final class TcpKinds {
     private Mono<Void> refused(RandomGenerator random) {
         TcpLink link = any(random);
         return link.exclusive()
-                .alone(Act.during(
-                        Act.between(random, 100, 600),
+                .exclusively(FunctionFault.during(
+                        FunctionFault.between(random, 100, 600),
                         Mono.fromRunnable(() -> {
                             link.proxy().refuse();
                             link.proxy().cut(Cut.RESET);
@@ -76,13 +76,13 @@ final class TcpKinds {
     private Mono<Void> standing(RandomGenerator random, Duration time, Consumer<TcpFaults> harm) {
         TcpLink link = any(random);
         return link.exclusive()
-                .alone(Act.during(
+                .exclusively(FunctionFault.during(
                         time,
                         Mono.fromRunnable(() -> harm.accept(link.proxy())),
                         Mono.fromRunnable(link.proxy()::heal)));
     }
 
-    /** At once, or in the middle of a request or of a reply. */
+    /** Cuts connections at once, or in the middle of a request or a reply. */
     private Mono<Void> cut(RandomGenerator random, Cut cut) {
         int how = random.nextInt(3);
         int bytes = random.nextInt(1, MAX_CUT_BYTES);
@@ -101,7 +101,7 @@ final class TcpKinds {
     private Mono<Void> halfOpen(RandomGenerator random) {
         Cut seen = random.nextBoolean() ? Cut.FIN : Cut.RESET;
         boolean client = random.nextBoolean();
-        return untilCut(random, Act.between(random, 200, 1_500), Cut.RESET, connection -> {
+        return untilCut(random, FunctionFault.between(random, 200, 1_500), Cut.RESET, connection -> {
             if (client) {
                 connection.dropClient(seen);
             } else {
@@ -111,15 +111,18 @@ final class TcpKinds {
     }
 
     private Mono<Void> swallowed(RandomGenerator random) {
-        return untilCut(random, Act.between(random, 20, 800), Cut.RESET, TcpFaults::swallowReplies);
+        return untilCut(random, FunctionFault.between(random, 20, 800), Cut.RESET, TcpFaults::swallowReplies);
     }
 
-    /** Harms some connections, which never recover. Excludes other faults, for one that heals the proxy would mend these connections. */
+    /**
+     * Harms some connections for good. It excludes other faults, because healing the proxy would mend these
+     * connections.
+     */
     private Mono<Void> untilCut(RandomGenerator random, Duration time, Cut cut, Consumer<TcpFaults> harm) {
         TcpLink link = any(random);
-        return link.exclusive().alone(Mono.defer(() -> {
+        return link.exclusive().exclusively(Mono.defer(() -> {
             List<TcpFaults> chosen = link.some(random);
-            return Act.during(
+            return FunctionFault.during(
                     time,
                     Mono.fromRunnable(() -> chosen.forEach(harm)),
                     Mono.fromRunnable(() -> chosen.forEach(connection -> connection.cut(cut))));

@@ -5,13 +5,13 @@ import io.reactivelock.testservers.TcpProxy;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** A proxy in front of a server, as a target. Faults that last exclude each other, for one that heals the proxy heals them all. */
+/** A server's proxy as a target. Lasting faults exclude each other, because healing the proxy ends them all. */
 record TcpLink(TcpProxy proxy, ExclusiveTarget exclusive) {
     static TcpLink to(int port) {
         return new TcpLink(TcpProxy.to(RedisControl.HOST, port), new ExclusiveTarget("the proxy of port " + port));
     }
 
-    /** Some of the open connections, at least one. */
+    /** Returns some of the open connections, at least one. */
     List<TcpFaults> some(RandomGenerator random) {
         List<TcpFaults> open = proxy.connections();
         if (open.isEmpty()) {

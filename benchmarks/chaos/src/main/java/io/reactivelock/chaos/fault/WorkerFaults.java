@@ -7,9 +7,9 @@ import java.util.function.BiFunction;
 import java.util.random.RandomGenerator;
 import reactor.core.publisher.Mono;
 
-/** What harms a client process. */
+/** Faults of a worker process. */
 final class WorkerFaults {
-    /** Beyond the lease time of most tests, and less than what they wait for. */
+    /** Longer than the usual lease time, and shorter than the wait for a worker's reply. */
     private static final int MAX_PAUSE_MILLIS = 3_500;
 
     private record ExclusiveWorker(WorkerTarget worker, ExclusiveTarget exclusive) {}
@@ -25,18 +25,18 @@ final class WorkerFaults {
                 .map(worker -> new ExclusiveWorker(worker, new ExclusiveTarget("the worker")))
                 .toList());
         return List.of(
-                Act.of("worker SIGSTOP", Set.of(RelaxedGuarantee.PROMPT_HOLDERS), faults::stopped),
-                Act.of("worker kill -9", faults::killed));
+                FunctionFault.of("worker SIGSTOP", Set.of(RelaxedGuarantee.PROMPT_HOLDERS), faults::stopped),
+                FunctionFault.of("worker kill -9", faults::killed));
     }
 
     private Mono<Void> stopped(RandomGenerator random) {
-        Duration time = Act.between(random, 100, MAX_PAUSE_MILLIS);
-        return alone(random, (worker, pid) -> ProcessSignals.stop(time, pid));
+        Duration time = FunctionFault.between(random, 100, MAX_PAUSE_MILLIS);
+        return exclusively(random, (worker, pid) -> ProcessSignals.stop(time, pid));
     }
 
-    /** The next one is started however this ends. */
+    /** Kills a worker, and starts its replacement after any outcome. */
     private Mono<Void> killed(RandomGenerator random) {
-        return alone(
+        return exclusively(
                 random,
                 (worker, pid) -> Mono.usingWhen(
                         Mono.fromRunnable(() -> ProcessSignals.kill(pid)).thenReturn(worker),
@@ -44,9 +44,9 @@ final class WorkerFaults {
                         WorkerTarget::restart));
     }
 
-    private Mono<Void> alone(RandomGenerator random, BiFunction<WorkerTarget, Long, Mono<Void>> fault) {
+    private Mono<Void> exclusively(RandomGenerator random, BiFunction<WorkerTarget, Long, Mono<Void>> fault) {
         ExclusiveWorker worker = workers.get(random.nextInt(workers.size()));
-        return worker.exclusive().alone(Mono.defer(() -> {
+        return worker.exclusive().exclusively(Mono.defer(() -> {
             long pid = worker.worker().pid().orElseThrow(() -> new NotInjectedException("the worker is down"));
             return fault.apply(worker.worker(), pid);
         }));

@@ -9,9 +9,9 @@ public interface WorkerTarget {
     OptionalLong pid();
 
     /**
-     * Replaces a process that was killed, after it has ended.
+     * Replaces a killed process, after it has ended.
      *
-     * @return completes when the new process works; errors if it does not
+     * @return a {@code Mono} that completes when the new process is ready, and fails if it does not start
      */
     Mono<Void> restart();
 }

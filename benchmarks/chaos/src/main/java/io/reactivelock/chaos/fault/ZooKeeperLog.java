@@ -41,7 +41,7 @@ final class ZooKeeperLog implements LockLog, AutoCloseable {
     private static final Pattern PLACE = Pattern.compile("/reactive-lock/([^/]+)/([0-9a-f]{32}-.*)");
     private static final int SESSION_MILLIS = 10_000;
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
-    /** A member may be on its way up, or an election under way. */
+    /** A member may be restarting, or an election may be running. */
     private static final Retry RETRY = Retry.fixedDelay(240, Duration.ofMillis(500));
 
     private final List<ZooKeeperMember> members;
@@ -105,7 +105,7 @@ final class ZooKeeperLog implements LockLog, AutoCloseable {
                 .retryWhen(RETRY);
     }
 
-    /** What one member alone has written was never agreed on, unless the others have not got to it yet; so much is left out at the end. */
+    /** Reads the changes that a majority of the members has logged. The newest changes may still be missing. */
     private List<Change> read(long position, long end) throws IOException {
         Map<Long, List<List<Change>>> copies = new TreeMap<>();
         for (ZooKeeperMember member : members) {

@@ -13,7 +13,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
 
-/** Three members of ZooKeeper, each with a clock of its own, and with proxies between them. */
+/** Three members of ZooKeeper, each with its own clock, and with proxies between them. */
 final class ZooKeeperNodes implements ConsensusServers {
     private static final int MEMBERS = 3;
     private static final String CLOCK = "zookeeper clock of a member";
@@ -74,13 +74,13 @@ final class ZooKeeperNodes implements ConsensusServers {
         List<Fault> faults = new ArrayList<>(ofMembers.all());
         faults.addAll(ofMembers.ofOne(
                 "partition", (member, random) -> isolated(members.get(targets.indexOf(member)), random)));
-        faults.add(Act.of(
+        faults.add(FunctionFault.of(
                 "zookeeper session closed",
                 Set.of(RelaxedGuarantee.KEPT_LEASES),
                 random -> ZooKeeperSessions.closeOne(members, random)));
         if (impossible.isEmpty()) {
             ExclusiveTarget exclusive = new ExclusiveTarget("a clock of ZooKeeper");
-            faults.add(Act.of(CLOCK, random -> exclusive.alone(clockStepped(random))));
+            faults.add(FunctionFault.of(CLOCK, random -> exclusive.exclusively(clockStepped(random))));
         }
         faults.addAll(TcpKinds.of("zookeeper", links));
         return faults;
@@ -88,8 +88,8 @@ final class ZooKeeperNodes implements ConsensusServers {
 
     private static Mono<Void> isolated(ZooKeeperMember member, RandomGenerator random) {
         boolean silent = random.nextBoolean();
-        return Act.during(
-                Act.between(random, 50, MAX_PARTITION_MILLIS),
+        return FunctionFault.during(
+                FunctionFault.between(random, 50, MAX_PARTITION_MILLIS),
                 RedisNodes.blocking(() -> member.isolate(silent)),
                 RedisNodes.blocking(member::rejoin));
     }
@@ -97,8 +97,8 @@ final class ZooKeeperNodes implements ConsensusServers {
     private Mono<Void> clockStepped(RandomGenerator random) {
         ClockShim clock = clocks.get(random.nextInt(MEMBERS));
         Duration step = Duration.ofMillis(random.nextLong(-MAX_CLOCK_STEP_MILLIS, MAX_CLOCK_STEP_MILLIS));
-        return Act.during(
-                Act.between(random, 50, 900),
+        return FunctionFault.during(
+                FunctionFault.between(random, 50, 900),
                 RedisNodes.blocking(() -> clock.set(step)),
                 RedisNodes.blocking(() -> clock.set(Duration.ZERO)));
     }

@@ -13,9 +13,9 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
-/** Ends the sessions of others, as if the servers had not heard of them for too long. */
+/** Ends the sessions of the workers, as if they had expired. */
 final class ZooKeeperSessions {
-    /** Whoever knows this, and the number of a session, knows its password. */
+    /** ZooKeeper derives the password of a session from this constant and the session's id. */
     private static final long SECRET = 0xB3415C00L;
 
     private static final int PASSWORD_LENGTH = 16;

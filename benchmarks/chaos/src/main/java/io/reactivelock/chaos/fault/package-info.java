@@ -1,4 +1,4 @@
-/** What can go wrong, done on purpose: each {@link io.reactivelock.chaos.fault.Fault} harms real servers, networks and processes. */
+/** The injected faults. Each {@link io.reactivelock.chaos.fault.Fault} harms real servers, networks or processes. */
 @NullMarked
 package io.reactivelock.chaos.fault;
 

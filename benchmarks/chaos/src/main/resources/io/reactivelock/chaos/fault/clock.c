@@ -1,6 +1,6 @@
 /*
- * Moves the wall clock of the process that preloads this, by as many microseconds as the shared file says. The monotonic clock stays.
- * Asks the kernel itself and allocates nothing, for it is called before the C library is ready.
+ * Moves the wall clock of a process that preloads this library by the microseconds in a shared file. The monotonic
+ * clock stays. The functions call the kernel directly and allocate nothing, because they run before libc is ready.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>

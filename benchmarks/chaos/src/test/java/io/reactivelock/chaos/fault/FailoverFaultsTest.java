@@ -26,18 +26,18 @@ class FailoverFaultsTest {
     @EnumSource(names = {"SENTINEL", "CLUSTER"})
     void replacesMasters(ChaosTopology topology) {
         try (TestServers test = new TestServers(topology)) {
-            clientsGoThroughTheProxies(test);
+            assertClientsUseTheProxies(test);
 
             Set<Integer> first = TestServers.get(test.servers.masters());
             test.inject("redis failover", new SplittableRandom(1));
             Set<Integer> second = TestServers.get(test.servers.masters());
             assertThat(second).isNotEqualTo(first).hasSameSizeAs(first);
 
-            losesWrites(test, second);
+            assertLosesWrites(test, second);
         }
     }
 
-    private static void clientsGoThroughTheProxies(TestServers test) {
+    private static void assertClientsUseTheProxies(TestServers test) {
         RedisAddress address = test.servers.redis();
         ClientResources resources = address.resources();
         try (AbstractRedisClient client = client(address, resources)) {
@@ -57,13 +57,13 @@ class FailoverFaultsTest {
                 : RedisClient.create(resources, address.uri());
     }
 
-    /** Of what the masters answered until one was killed, something is missing afterwards. */
-    private static void losesWrites(TestServers test, Set<Integer> masters) {
+    /** Asserts that the failover loses some of the writes that the masters had acknowledged. */
+    private static void assertLosesWrites(TestServers test, Set<Integer> masters) {
         List<StatefulRedisConnection<String, String>> connections =
                 masters.stream().map(test::connect).toList();
-        connections.forEach(FailoverFaultsTest::writesWhatStays);
+        connections.forEach(FailoverFaultsTest::writeReplicatedKey);
         Mono<Void> injection = test.fault("redis failover, writes lost")
-                .inject(new Longest(true))
+                .inject(new MaximalRandom(true))
                 .cache();
         List<String> answered = TestServers.get(Flux.merge(
                         injection.then(Mono.<String>empty()),
@@ -84,14 +84,16 @@ class FailoverFaultsTest {
         assertThat(kept.containsAll(answered)).isFalse();
     }
 
-    /** Before the fault, which may begin sooner than the writes that it meets. */
-    private static void writesWhatStays(StatefulRedisConnection<String, String> connection) {
+    /** Writes a replicated key before the fault, which may begin before the concurrent writes. */
+    private static void writeReplicatedKey(StatefulRedisConnection<String, String> connection) {
         Mono<Long> replicas =
                 writes(connection).next().then(connection.reactive().waitForReplication(1, 10_000));
         assertThat(TestServers.get(replicas)).isPositive();
     }
 
-    /** Keys that the server says it has stored, until it ends; a node of a Cluster refuses those of others. */
+    /**
+     * Emits each key that the server acknowledges, until the server dies. A Cluster node refuses keys of other nodes.
+     */
     private static Flux<String> writes(StatefulRedisConnection<String, String> connection) {
         return Flux.range(0, Integer.MAX_VALUE)
                 .concatMap(

@@ -22,7 +22,7 @@ import reactor.core.publisher.Mono;
 
 @Tag("nightly")
 class MySqlFaultsTest {
-    private static final Longest LONGEST = new Longest(true);
+    private static final MaximalRandom LONGEST = new MaximalRandom(true);
     private static final int SUCCESS = -2;
     private static final int READ_ONLY = 1290;
     private static final int INTERRUPTED = 1317;

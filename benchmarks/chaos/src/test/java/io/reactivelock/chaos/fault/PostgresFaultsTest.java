@@ -18,7 +18,7 @@ import reactor.core.publisher.Mono;
 
 @Tag("nightly")
 class PostgresFaultsTest {
-    private static final Longest LONGEST = new Longest(true);
+    private static final MaximalRandom LONGEST = new MaximalRandom(true);
 
     private static TestServers test;
     private Connection connection;
@@ -39,7 +39,7 @@ class PostgresFaultsTest {
     }
 
     @AfterEach
-    void isHealed() {
+    void assertHealed() {
         Mono.from(connection.close()).onErrorComplete().block(TestServers.PATIENCE);
         assertThat(TestServers.get(
                         test.control().query(Integer.class, "SELECT 1").next()))
@@ -68,7 +68,7 @@ class PostgresFaultsTest {
     }
 
     @Test
-    void stops() {
+    void stallsQueriesWithSigstop() {
         Mono<Integer> call =
                 PostgresControl.query(connection, Integer.class, "SELECT 1").next();
         assertThat(TestServers.longestCallDuring(test.fault("postgres SIGSTOP").inject(LONGEST), call))

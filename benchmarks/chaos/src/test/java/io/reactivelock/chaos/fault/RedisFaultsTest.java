@@ -20,7 +20,7 @@ import reactor.core.publisher.Mono;
 
 @Tag("nightly")
 class RedisFaultsTest {
-    private static final Longest LONGEST = new Longest(true);
+    private static final MaximalRandom LONGEST = new MaximalRandom(true);
     private static final Duration HALF_A_SECOND = Duration.ofMillis(500);
 
     private static TestServers test;
@@ -51,7 +51,7 @@ class RedisFaultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"redis restart without data", "redis FLUSHALL"})
-    void forgetsEverything(String kind) {
+    void losesAllKeys(String kind) {
         set("forgotten");
         test.inject(kind, LONGEST);
         assertThat(exists("forgotten")).isFalse();
@@ -68,7 +68,7 @@ class RedisFaultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"redis SIGSTOP", "redis DEBUG SLEEP", "redis CLIENT PAUSE"})
-    void stalls(String kind) {
+    void stallsCommands(String kind) {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
             Mono<String> call = connection.reactive().set("stalled", "1");
             assertThat(TestServers.longestCallDuring(test.fault(kind).inject(LONGEST), call))
@@ -82,10 +82,10 @@ class RedisFaultsTest {
         try (StatefulRedisConnection<String, String> reader = test.connect(port);
                 StatefulRedisConnection<String, String> writer = test.connect(port)) {
             Mono<String> read = reader.reactive().ping();
-            assertThat(TestServers.longestCallDuring(pause.inject(new Longest(true)), read))
+            assertThat(TestServers.longestCallDuring(pause.inject(new MaximalRandom(true)), read))
                     .isGreaterThan(HALF_A_SECOND);
 
-            Disposable pauses = pause.inject(new Longest(false)).repeat().subscribe();
+            Disposable pauses = pause.inject(new MaximalRandom(false)).repeat().subscribe();
             try {
                 TestServers.await(overtakes(read, writer.reactive().set("paused", "1")));
             } finally {
@@ -94,7 +94,7 @@ class RedisFaultsTest {
         }
     }
 
-    /** Whether the read is answered first, though the write was sent long before it. */
+    /** Emits whether the read is answered first, although the write was sent long before it. */
     private static Mono<Boolean> overtakes(Mono<String> read, Mono<String> write) {
         return Mono.firstWithValue(
                 write.thenReturn(false),
@@ -156,7 +156,10 @@ class RedisFaultsTest {
         assertThat(largestStep(ClockFaults.BACK)).isBetween(-7_000L, -3_000L);
     }
 
-    /** Of the server's clock against the monotonic one, in milliseconds; asserts that it is right in the end. */
+    /**
+     * Returns the largest step of the server's clock in milliseconds, and asserts that the clock is restored
+     * afterwards.
+     */
     private static long largestStep(String kind) {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
             long right = TestServers.get(drift(connection));

@@ -23,7 +23,7 @@ import reactor.core.scheduler.Schedulers;
 
 @Tag("nightly")
 class TcpKindsTest {
-    private static final Longest LONGEST = new Longest(true);
+    private static final MaximalRandom LONGEST = new MaximalRandom(true);
 
     private static TestServers test;
     private static int port;
@@ -40,22 +40,22 @@ class TcpKindsTest {
     }
 
     @AfterEach
-    void isHealed() {
+    void assertHealed() {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
             assertThat(connection.sync().ping()).isEqualTo("PONG");
         }
     }
 
     @Test
-    void delays() {
+    void delaysRequestsAndReplies() {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
             assertThat(longestPing("delay", connection)).isGreaterThan(Duration.ofMillis(450));
         }
     }
 
     @Test
-    @DisplayName("nothing gets through for a while, and then everything")
-    void drops() {
+    @DisplayName("holds all bytes for a while, and keeps the connection open")
+    void holdsBytesAndKeepsTheConnection() {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
             assertThat(longestPing("drop", connection)).isGreaterThan(Duration.ofMillis(700));
             assertThat(connection.isOpen()).isTrue();
@@ -65,7 +65,7 @@ class TcpKindsTest {
     @ParameterizedTest
     @ValueSource(strings = {"FIN", "RST"})
     @DisplayName("cuts at once, in a request and in a reply")
-    void cuts(String kind) {
+    void cutsAtOnceInARequestOrInAReply(String kind) {
         for (int how = 0; how < 3; how++) {
             int chosen = how;
             RandomGenerator random = new Random(1) {
@@ -82,11 +82,11 @@ class TcpKindsTest {
     }
 
     @Test
-    @DisplayName("one side is told of the end long before the other")
-    void leavesHalfOpen() {
+    @DisplayName("the server sees the end of the connection long before the client")
+    void leavesAConnectionHalfOpen() {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
             long id = connection.sync().clientId();
-            Mono<Void> injection = test.fault("tcp half-open, redis").inject(new Longest(false));
+            Mono<Void> injection = test.fault("tcp half-open, redis").inject(new MaximalRandom(false));
             Mono<Boolean> onlyTheServerKnows =
                     serverKnows(id).map(known -> !known && connection.isOpen()).filter(half -> half);
             assertThat(Mono.zip(
@@ -107,7 +107,7 @@ class TcpKindsTest {
     }
 
     @Test
-    @DisplayName("what was asked is done, nobody hears of it, and the connection ends")
+    @DisplayName("the command takes effect, its reply is lost, and the connection ends")
     void swallowsReplies() {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
             Mono<Void> injection =
@@ -127,8 +127,7 @@ class TcpKindsTest {
     @Test
     void refusesConnections() {
         AtomicBoolean seen = new AtomicBoolean();
-        // on a busy machine nobody may have connected before one of them is over; the next waits until that one has let
-        // go of the proxy
+        // On a busy machine the fault can end before a client connects, so it repeats once the proxy is free again.
         Mono<Void> injection = test.fault("tcp refused, redis")
                 .inject(LONGEST)
                 .onErrorComplete(NotInjectedException.class)
@@ -150,7 +149,7 @@ class TcpKindsTest {
     }
 
     @Test
-    @DisplayName("PostgreSQL's connections suffer in the same way")
+    @DisplayName("the same faults apply to PostgreSQL's connections")
     void harmsPostgres() {
         for (String kind : List.of("delay", "drop", "FIN", "RST", "half-open", "swallowed reply", "refused")) {
             var connection = test.connectPostgres();

@@ -81,7 +81,7 @@ final class TestServers implements AutoCloseable {
         return Objects.requireNonNull(value.block(PATIENCE));
     }
 
-    /** Again and again, until it is met. */
+    /** Polls the condition until it is true. */
     static void await(Mono<Boolean> condition) {
         condition
                 .filter(met -> met)
@@ -89,7 +89,7 @@ final class TestServers implements AutoCloseable {
                 .block(PATIENCE);
     }
 
-    /** The longest time that one of many calls took, the last of which began while a fault was injected. */
+    /** Repeats a call while a fault is active, and returns its longest duration. */
     static Duration longestCallDuring(Mono<Void> injection, Mono<?> call) {
         AtomicBoolean healed = new AtomicBoolean();
         return get(Flux.merge(

@@ -15,11 +15,11 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 class WorkerFaultsTest {
-    private static final Longest LONGEST = new Longest(true);
+    private static final MaximalRandom LONGEST = new MaximalRandom(true);
 
     private final Echo echo = new Echo();
 
-    /** A process that says each line again. */
+    /** A process that echoes each line. */
     private static final class Echo implements WorkerTarget {
         volatile Process process = start();
 
@@ -43,7 +43,7 @@ class WorkerFaultsTest {
                     .then();
         }
 
-        /** Waits until the process says the line again. */
+        /** Sends a line, and waits for its echo. */
         String say(String line) {
             try {
                 process.outputWriter().write(line + "\n");
@@ -85,7 +85,7 @@ class WorkerFaultsTest {
     }
 
     @Test
-    void sparesAWorkerThatIsDownOrHasItsTurn() {
+    void sparesAWorkerThatIsDownOrUnderAnotherFault() {
         Fault stop = fault("worker SIGSTOP");
         Mono<Void> first = stop.inject(new SplittableRandom(1)).cache();
         first.subscribe();

@@ -2,8 +2,8 @@ package io.reactivelock.chaos.fault;
 
 import java.util.random.RandomGenerator;
 
-/** Draws the longest times and the largest numbers, and the same side of every coin. */
-record Longest(boolean nextBoolean) implements RandomGenerator {
+/** A random generator that draws the upper end of every range, the first item of every list, and a fixed boolean. */
+record MaximalRandom(boolean nextBoolean) implements RandomGenerator {
     @Override
     public long nextLong() {
         return 0;

@@ -6,17 +6,18 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import reactor.core.publisher.Mono;
 
-/** A fault by what it does. */
-record Act(String kind, Set<RelaxedGuarantee> relaxed, Function<RandomGenerator, Mono<Void>> act) implements Fault {
-    /** No fault takes so long, unless something is broken. */
+/** A fault that a function injects. */
+record FunctionFault(String kind, Set<RelaxedGuarantee> relaxed, Function<RandomGenerator, Mono<Void>> act)
+        implements Fault {
+    /** A fault that takes longer than this is broken. */
     private static final Duration BOUND = Duration.ofSeconds(60);
 
     static Fault of(String kind, Function<RandomGenerator, Mono<Void>> act) {
-        return new Act(kind, Set.of(), act);
+        return new FunctionFault(kind, Set.of(), act);
     }
 
     static Fault of(String kind, Set<RelaxedGuarantee> relaxed, Function<RandomGenerator, Mono<Void>> act) {
-        return new Act(kind, relaxed, act);
+        return new FunctionFault(kind, relaxed, act);
     }
 
     @Override
@@ -30,13 +31,13 @@ record Act(String kind, Set<RelaxedGuarantee> relaxed, Function<RandomGenerator,
         return kind;
     }
 
-    /** Harms for a time; heals however that ends, also where it is not known whether the harm was done. */
+    /** Applies the harm for a time. Heals after any outcome, even if the harm may not have been applied. */
     static Mono<Void> during(Duration time, Mono<?> harm, Mono<?> heal) {
         return Mono.usingWhen(
                 Mono.just(time), span -> harm.then(Mono.delay(span)).then(), span -> heal);
     }
 
-    /** A time between the two, both included. */
+    /** Returns a random time between the bounds, inclusive. */
     static Duration between(RandomGenerator random, long minMillis, long maxMillis) {
         return Duration.ofMillis(random.nextLong(minMillis, maxMillis + 1));
     }
