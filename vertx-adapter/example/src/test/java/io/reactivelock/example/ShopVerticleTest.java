@@ -73,7 +73,7 @@ class ShopVerticleTest {
         client.shutdown(Duration.ZERO, Duration.ofSeconds(2));
     }
 
-    private static void item(String sku, int units) {
+    private static void insertItem(String sku, int units) {
         pool.query("INSERT INTO item VALUES ('" + sku + "', " + units + ")")
                 .execute()
                 .await();
@@ -87,7 +87,7 @@ class ShopVerticleTest {
         return HTTP.sendAsync(request, BodyHandlers.ofString());
     }
 
-    /** Comes again whenever it had to wait for too long, as buyers do on a busy machine. */
+    /** Repeats the purchase after a 503, because the wait for the lock can time out on a busy machine. */
     private static CompletableFuture<HttpResponse<String>> patientPurchase(String sku) {
         return purchase(sku)
                 .thenCompose(answer ->
@@ -96,8 +96,8 @@ class ShopVerticleTest {
 
     @Test
     @DisplayName("sells each unit once, over both instances")
-    void sells() {
-        item("crowd", 10);
+    void sellsEachUnitOnce() {
+        insertItem("crowd", 10);
         List<CompletableFuture<HttpResponse<String>>> crowd =
                 Stream.generate(() -> patientPurchase("crowd")).limit(25).toList();
 
@@ -117,9 +117,9 @@ class ShopVerticleTest {
     }
 
     @Test
-    @DisplayName("503 with Retry-After while someone else has the lock")
-    void notAcquiredInTime() {
-        item("busy", 1);
+    @DisplayName("answers 503 with Retry-After while another client holds the lock")
+    void answers503WhileAnotherClientHoldsTheLock() {
+        insertItem("busy", 1);
         LockClient other = LockClient.create(RedisLockBackend.create(client));
         Lease lease = Objects.requireNonNull(
                 other.acquire(LockRequest.of("item:busy")).block(Duration.ofMinutes(2)));
@@ -134,13 +134,13 @@ class ShopVerticleTest {
     }
 
     @Test
-    @DisplayName("409 for a holder that was overtaken before it wrote, and nothing is written")
-    void stale() {
-        item("stale", 1);
+    @DisplayName("answers 409 and writes nothing if the holder is overtaken before its write")
+    void answers409IfTheHolderIsOvertaken() {
+        insertItem("stale", 1);
         pool.query("CREATE FUNCTION overtake() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
                         + " UPDATE fencing_guard SET token = NEW.token + 1, holder = repeat('f', 32)"
                         + " WHERE resource = NEW.resource; RETURN NULL; END $$;"
-                        // as the advance is committed
+                        // the trigger fires at the commit of the advance
                         + " CREATE CONSTRAINT TRIGGER overtake AFTER INSERT OR UPDATE ON fencing_guard"
                         + " DEFERRABLE INITIALLY DEFERRED FOR EACH ROW"
                         + " WHEN (NEW.resource = 'item:stale' AND pg_trigger_depth() = 0) EXECUTE FUNCTION overtake()")
@@ -164,9 +164,9 @@ class ShopVerticleTest {
     }
 
     @Test
-    @DisplayName("503 for a holder that lost its lock in the middle")
-    void lost() {
-        item("lost", 1);
+    @DisplayName("answers 503 if the holder loses its lease during the purchase")
+    void answers503IfTheHolderLosesItsLease() {
+        insertItem("lost", 1);
         SqlConnection other = pool.getConnection().await();
         other.query("BEGIN; SELECT FROM item WHERE sku = 'lost' FOR UPDATE")
                 .execute()
@@ -188,8 +188,8 @@ class ShopVerticleTest {
     }
 
     @Test
-    @DisplayName("404 for an item that there is not, 400 for what cannot be one")
-    void unknown() {
+    @DisplayName("answers 404 for an unknown item, and 400 for an invalid name")
+    void answers404Or400ForAnUnknownOrInvalidItem() {
         assertThat(patientPurchase("nothing").join().statusCode()).isEqualTo(404);
         assertThat(purchase("a%0Ab").join().statusCode()).isEqualTo(400);
     }

@@ -32,8 +32,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Cancels of a {@code Uni} that race with grants on real threads, against a server that answers from other threads. In the package of
- * the engine, for it looks at what the engine holds afterwards, which has to be nothing.
+ * Cancels of a {@code Uni} that race with grants, on real threads. The test is in the engine's package, because it
+ * checks that the engine keeps no state afterwards.
  */
 class MutinyRaceTest {
     private static final int RACES = Integer.getInteger("reactivelock.races", 20_000);
@@ -57,7 +57,7 @@ class MutinyRaceTest {
         return network;
     }
 
-    static Stream<UnaryOperator<Uni<MutinyLease>>> operatorsOnTheWay() {
+    static Stream<UnaryOperator<Uni<MutinyLease>>> downstreamOperators() {
         return Stream.of(
                 lease -> lease,
                 lease -> lease.emitOn(Infrastructure.getDefaultExecutor()),
@@ -69,18 +69,18 @@ class MutinyRaceTest {
     }
 
     @ParameterizedTest
-    @MethodSource("operatorsOnTheWay")
+    @MethodSource("downstreamOperators")
     @DisplayName(
-            "A3, C9, G2, F5, G7: cancels at any moment leave no waiter, no timer, and no lock but what was dropped, for its lease time")
-    void leaveNothingBehindACancel(UnaryOperator<Uni<MutinyLease>> operator) {
+            "A3, C9, G2, F5, G7: a cancel at any moment leaves no waiter and no timer, and a dropped lease expires")
+    void aCancelledAcquireLeavesNothingBehind(UnaryOperator<Uni<MutinyLease>> operator) {
         race(i -> operator.apply(locks.acquire(request(i)))
                 .chain(lease -> lease == null ? Uni.createFrom().nullItem() : lease.release()));
         expectNothingLeft();
     }
 
     @Test
-    @DisplayName("C4: cancels at any moment of work under a lock release it")
-    void releaseWhatWasWorkedUnder() {
+    @DisplayName("C4: a cancel at any moment of withLock releases the lock")
+    void aCancelledWithLockReleasesItsLock() {
         MutinyLockClient client = MutinyLockClient.create(asynchronous(server));
         race(i -> client.withLock(request(i), lease -> soon()));
         race(i -> client.withLockMany(request(i), lease -> soon().toMulti()).toUni());
@@ -88,7 +88,7 @@ class MutinyRaceTest {
         expectNothingLeft();
     }
 
-    /** Subscribes to each, and cancels it at a random moment of the next 200 microseconds. */
+    /** Subscribes to many calls, and cancels each at a random moment within 200 microseconds. */
     private static void race(Function<Integer, Uni<?>> started) {
         Multi.createFrom()
                 .range(0, RACES / 2)
@@ -129,18 +129,18 @@ class MutinyRaceTest {
 
     private void expectNothingLeft() {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (!left().isEmpty() && System.nanoTime() - deadline < 0) {
-            System.gc(); // finds what was dropped
+        while (!leftovers().isEmpty() && System.nanoTime() - deadline < 0) {
+            System.gc(); // lets the client find dropped leases
             LockSupport.parkNanos(10_000_000);
         }
-        assertThat(left()).isEmpty();
+        assertThat(leftovers()).isEmpty();
     }
 
-    private List<String> left() {
+    private List<String> leftovers() {
         Stream<String> held = NAMES.stream()
                 .filter(name ->
                         server.heldBy(name).isPresent() || !server.waiters(name).isEmpty())
-                .map(name -> name + " is held or waited for");
+                .map(name -> name + " has a holder or a waiter");
         Stream<String> inEngine = Stream.of(
                         "timers " + client.runtime.timers.size(),
                         "signalled " + client.lockSession.signals.size(),

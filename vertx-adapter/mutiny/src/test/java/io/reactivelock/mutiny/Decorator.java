@@ -3,7 +3,7 @@ package io.reactivelock.mutiny;
 import io.smallrye.mutiny.infrastructure.CallbackDecorator;
 import java.util.function.Function;
 
-/** What context propagation does: it wraps the functions that a user gives to operators. */
+/** Imitates context propagation, which wraps the functions that a user passes to operators. */
 public final class Decorator implements CallbackDecorator {
     private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Leases that were emitted, and what Mutiny's operators did with them: step by step, without a race. */
+/** The fate of an emitted lease in Mutiny's operators, step by step and without a race. */
 class DroppedLeaseTest {
     private static final LockRequest REQUEST = LockRequest.of("lock").maxHold(Duration.ofMinutes(5));
 
@@ -46,8 +46,8 @@ class DroppedLeaseTest {
     }
 
     @Test
-    @DisplayName("G2: a lease that was emitted is not given back by a cancel, though emitOn drops it")
-    void inAQueue() {
+    @DisplayName("G2: a cancel does not release an emitted lease, even if emitOn drops it")
+    void keepsALeaseThatEmitOnDrops() {
         Queue<Runnable> executor = new ArrayDeque<>();
         UniAssertSubscriber<MutinyLease> subscriber = acquire.map(lease -> lease)
                 .invoke(lease -> {})
@@ -57,18 +57,18 @@ class DroppedLeaseTest {
         assertThat(isHeld()).isTrue();
         assertThat(executor).hasSize(1);
         subscriber.cancel();
-        expectHeldUntilTheEnd();
+        expectHeldUntilMaxHold();
     }
 
-    private void expectHeldUntilTheEnd() {
+    private void expectHeldUntilMaxHold() {
         assertThat(isHeld()).isTrue();
         time.advanceTimeBy(Duration.ofMinutes(5));
         assertThat(isHeld()).isFalse();
     }
 
     @Test
-    @DisplayName("A3: a lease that arrives after ifNoItem gave up is given back")
-    void afterATimeout() {
+    @DisplayName("A3: a lease that arrives after the timeout of ifNoItem is released")
+    void releasesALeaseThatArrivesAfterATimeout() {
         network.next(LockOperation.ENQUEUE, LockFault.delayReply(Duration.ofSeconds(1)));
         Queue<Runnable> timer = new ArrayDeque<>();
         ScheduledExecutorService timers = new ScheduledThreadPoolExecutor(0) {
@@ -93,20 +93,20 @@ class DroppedLeaseTest {
     }
 
     @Test
-    @DisplayName("G2: a cancel of what followed in the chain gives nothing back")
-    void inAChain() {
+    @DisplayName("G2: a cancel of a later step of the chain does not release the lease")
+    void keepsTheLeaseWhenALaterStepIsCancelled() {
         UniAssertSubscriber<Object> subscriber = acquire.chain(
                         lease -> Uni.createFrom().nothing())
                 .subscribe()
                 .withSubscriber(UniAssertSubscriber.create());
         assertThat(isHeld()).isTrue();
         subscriber.cancel();
-        expectHeldUntilTheEnd();
+        expectHeldUntilMaxHold();
     }
 
     @Test
-    @DisplayName("G2: a lease that lost to the first of a join is dropped")
-    void inAJoin() {
+    @DisplayName("G2: a lease that loses the race of a join stays held until its maxHold")
+    void keepsALeaseThatLosesAJoin() {
         CompletableFuture<MutinyLease> other = new CompletableFuture<>();
         Queue<Runnable> executor = new ArrayDeque<>();
         UniAssertSubscriber<MutinyLease> subscriber = Uni.join()
@@ -117,12 +117,12 @@ class DroppedLeaseTest {
         assertThat(isHeld()).isTrue();
         other.completeExceptionally(new IllegalStateException("first"));
         subscriber.assertFailedWith(IllegalStateException.class, "first");
-        expectHeldUntilTheEnd();
+        expectHeldUntilMaxHold();
     }
 
     @Test
-    @DisplayName("G2: operators that take the lease and cancel its source as they do so get a valid one")
-    void takenByAnOperatorThatCancels() {
+    @DisplayName("G2: an operator that cancels its source as it takes the lease gets a valid lease")
+    void keepsTheLeaseValidIfAnOperatorTakesItAndCancels() {
         AtomicReference<MutinyLease> received = new AtomicReference<>();
         acquire.toMulti().select().first(1).subscribe().with(received::set);
         expectReceived(received);
@@ -170,17 +170,17 @@ class DroppedLeaseTest {
                         .toTerminate());
     }
 
-    /** Mutiny has no discard hook: the Javadoc of {@code acquire} names them. */
+    /** Mutiny has no discard hook. The Javadoc of {@code acquire} names these operators. */
     @ParameterizedTest
     @MethodSource("operatorsThatDrop")
-    @DisplayName("G2, the limit: what an operator drops is held until it is unreachable, or its longest hold is over")
-    void droppedWithoutACancel(Function<Uni<MutinyLease>, Uni<?>> operator) {
+    @DisplayName("G2, the limit: a lease that an operator drops is held until it is unreachable, or until its maxHold")
+    void keepsALeaseThatAnOperatorDrops(Function<Uni<MutinyLease>, Uni<?>> operator) {
         operator.apply(acquire)
                 .replaceWithVoid()
                 .onFailure()
                 .recoverWithNull()
                 .await()
                 .atMost(Duration.ofMinutes(2));
-        expectHeldUntilTheEnd();
+        expectHeldUntilMaxHold();
     }
 }

@@ -28,8 +28,8 @@ class MutinyBlockingTest implements BlockingCanary {
     }
 
     @Test
-    @DisplayName("G1, control: what blocks on a thread that must not is found")
-    void findsWhatBlocksInAUni() {
+    @DisplayName("G1, control: a blocking call on a non-blocking thread is detected")
+    void detectsABlockingCallInAUni() {
         Uni<Integer> blocks = onThreadThatMustNotBlock(Uni.createFrom().item(() -> {
             try {
                 new CountDownLatch(1).await();
@@ -43,7 +43,7 @@ class MutinyBlockingTest implements BlockingCanary {
     }
 
     @Test
-    @DisplayName("G1: nothing of a client blocks, from its first acquire to its end")
+    @DisplayName("G1: no call of a client blocks, from its first acquire to its close")
     void doesNotBlock() {
         FaultyLockBackend network = FaultyLockBackend.around(InMemoryLockBackend.create(), Schedulers.parallel());
         Stream.of(LockOperation.values())
@@ -73,9 +73,9 @@ class MutinyBlockingTest implements BlockingCanary {
                         .onFailure()
                         .recoverWithNull()
                         .chain(held::release));
-        Uni<Integer> life =
+        Uni<Integer> calls =
                 contended.call(() -> many).call(() -> lost).call(() -> refused).call(client::close);
-        assertThat(onThreadThatMustNotBlock(life).await().atMost(Duration.ofMinutes(2)))
+        assertThat(onThreadThatMustNotBlock(calls).await().atMost(Duration.ofMinutes(2)))
                 .isEqualTo(50);
     }
 }

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** What Mutiny adds to the contract of a client: null items, its context, its exceptions, and {@code Multi}. */
+/**
+ * The features that Mutiny adds to the client's contract: null items, its context, its exceptions, and {@code Multi}.
+ */
 class MutinyClientTest {
     private static final LockRequest REQUEST = LockRequest.of("lock").maxHold(Duration.ofMinutes(5));
     private static final Object USER = "user";
@@ -56,7 +58,7 @@ class MutinyClientTest {
     }
 
     @Test
-    @DisplayName("A client connects, and asks whether the backend can be reached")
+    @DisplayName("A client connects, and pings its backend")
     void connectsAndPings() {
         assertThat(get(locks.connect())).isNull();
         assertThat(get(locks.ping(Duration.ofMillis(1)))).isNull();
@@ -64,7 +66,7 @@ class MutinyClientTest {
     }
 
     @Test
-    @DisplayName("An attempt at a lock that is held gives a null item")
+    @DisplayName("tryAcquire of a held lock emits a null item")
     void givesNullForAHeldLock() {
         MutinyLease lease = get(locks.tryAcquire(REQUEST));
         assertThat(get(locks.tryAcquire(REQUEST))).isNull();
@@ -75,7 +77,7 @@ class MutinyClientTest {
     }
 
     @Test
-    @DisplayName("G3: every subscription of one Uni is an attempt of its own, and so is every retry")
+    @DisplayName("G3: every subscription and every retry of a Uni is a new attempt")
     void attemptsWithEverySubscription() {
         Uni<MutinyLease> acquire = locks.acquire(REQUEST);
         MutinyLease first = get(acquire);
@@ -95,8 +97,8 @@ class MutinyClientTest {
     }
 
     @Test
-    @DisplayName("The loss is an item; after a release it is null")
-    void tellsALoss() {
+    @DisplayName("lost() emits the loss, or null after a release")
+    void reportsALoss() {
         MutinyLease released = get(locks.acquire(REQUEST));
         UniAssertSubscriber<LeaseLoss> none = subscribe(released.lost());
         none.assertNotTerminated();
@@ -114,7 +116,7 @@ class MutinyClientTest {
 
     @Test
     @DisplayName("C4: an item, a null item, a failure, a thrown exception and a null Uni all release")
-    @SuppressWarnings("NullAway") // what a user can get wrong
+    @SuppressWarnings("NullAway") // a user's work can return null
     void releasesHoweverTheWorkEnds() {
         subscribe(locks.withLock(REQUEST, lease -> Uni.createFrom().item(7))).assertItem(7);
         assertThat(isHeld()).isFalse();
@@ -139,7 +141,7 @@ class MutinyClientTest {
     }
 
     @Test
-    @DisplayName("B7: a loss cancels the work of a Uni and of a Multi, and is a failure")
+    @DisplayName("B7: a lost lease cancels the work of a Uni or a Multi, and fails the call")
     void cancelsLostWork() {
         AtomicInteger cancels = new AtomicInteger();
         UniAssertSubscriber<Object> one = subscribe(locks.withLock(
@@ -160,7 +162,7 @@ class MutinyClientTest {
     }
 
     @Test
-    @DisplayName("Demand passes through a Multi; its end and a cancel release")
+    @DisplayName("Demand passes through a Multi, and its completion or a cancel releases the lock")
     void passesDemandThrough() {
         List<Long> demand = new ArrayList<>();
         Multi<Integer> numbers = locks.withLockMany(
@@ -186,7 +188,7 @@ class MutinyClientTest {
 
     @Test
     @DisplayName(
-            "The Mutiny context of the work has the lease, by name too, and the subscriber's entries, and keeps its own")
+            "The work's Mutiny context has the leases and the subscriber's entries, and the subscriber's is unchanged")
     void carriesTheLeaseInTheContext() {
         Context outside = Context.of(USER, "ann");
         Uni<String> found = Uni.createFrom().context(context -> {
@@ -231,7 +233,7 @@ class MutinyClientTest {
     }
 
     @Test
-    @DisplayName("Context propagation decorates the function of the work, as those of Mutiny's own operators")
+    @DisplayName("Context propagation decorates the work's function, as it does for Mutiny's own operators")
     void decoratesTheWork() {
         subscribe(locks.withLock(REQUEST, lease -> Uni.createFrom().item(Decorator.isInside())))
                 .assertItem(true);
@@ -239,8 +241,8 @@ class MutinyClientTest {
     }
 
     @Test
-    @DisplayName("C7: a close fails who waits and who comes, releases what is held, and can be repeated")
-    void closes() {
+    @DisplayName("C7: close fails waiters and later calls, releases held locks, and can be repeated")
+    void closeFailsWaitersAndReleasesLocks() {
         MutinyLease held = get(locks.acquire(REQUEST));
         UniAssertSubscriber<MutinyLease> waiting = subscribe(locks.acquire(REQUEST));
         assertThat(get(locks.close())).isNull();

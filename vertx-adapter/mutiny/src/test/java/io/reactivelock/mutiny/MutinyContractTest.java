@@ -22,7 +22,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** What every client has to do, through {@code Uni}. */
+/** The contracts of a lock client, run through {@code Uni}. */
 class MutinyContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

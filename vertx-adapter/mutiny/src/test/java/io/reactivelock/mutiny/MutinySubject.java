@@ -15,7 +15,10 @@ import java.util.function.Function;
 import reactor.adapter.JdkFlowAdapter;
 import reactor.core.publisher.Mono;
 
-/** The adapter as the contracts see it. Turns types by means of its own, not by those of the adapter. */
+/**
+ * Presents the adapter to the contracts. It converts types itself, so that it does not rely on the adapter's
+ * conversions.
+ */
 final class MutinySubject implements LockSubject {
     private final MutinyLockClient client;
 
@@ -38,7 +41,7 @@ final class MutinySubject implements LockSubject {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // a null is the client's to refuse
+    @SuppressWarnings("NullAway") // passes null on, for the client to reject
     public <T> Mono<T> withLock(LockRequest request, Function<? super Lease, ? extends Mono<T>> work) {
         return mono(client.withLock(
                 request,

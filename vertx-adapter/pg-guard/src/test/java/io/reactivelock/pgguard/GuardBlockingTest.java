@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** That what blocks is found is shown by the controls of the test of the client. */
+/** The controls of {@code EventLoopBlockingTest} prove that the watched event loops detect blocking. */
 @DisplayName("G1: the guard blocks no event loop of Vert.x")
 @Tag("blocking-calls")
 class GuardBlockingTest {
@@ -33,14 +33,14 @@ class GuardBlockingTest {
         WatchedEventLoops.install();
     }
 
-    /** And with it the client and the pool. */
+    /** Closing Vert.x also closes the lock client and the pool. */
     @AfterEach
     void close() {
         loops.vertx().close().await();
     }
 
     @Test
-    @DisplayName("every operation of the guard, with the lock around them")
+    @DisplayName("during createSchema, withLock, write and update")
     void guardDoesNotBlock() {
         VertxLockClient locks = VertxLockClient.create(loops.vertx(), InMemoryLockBackend.create());
         Pool pool = PgBuilder.pool()
@@ -55,7 +55,7 @@ class GuardBlockingTest {
                 .build();
         VertxFencingGuard guard = VertxFencingGuard.create(pool);
         assertThat(loops.call(() -> guardedWrites(locks, pool, guard))).isEqualTo(1);
-        // the first time, classes are loaded, which takes as long as it takes
+        // The first run loads classes, which can be slow.
         loops.blocked().clear();
 
         assertThat(loops.call(() -> guardedWrites(locks, pool, guard))).isEqualTo(1);

@@ -76,14 +76,14 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
         assertThatThrownBy(() -> view.advance(resource, first).block(PATIENCE)).isInstanceOf(StaleTokenException.class);
     }
 
-    enum Kinds {
+    enum ContextKind {
         EVENT_LOOP,
         WORKER,
         DUPLICATE,
         DUPLICATE_OF_WORKER
     }
 
-    private ContextInternal context(Kinds kind) {
+    private ContextInternal context(ContextKind kind) {
         VertxInternal internal = (VertxInternal) vertx;
         return switch (kind) {
             case EVENT_LOOP -> internal.createEventLoopContext();
@@ -95,30 +95,31 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
 
     @ParameterizedTest
     @EnumSource
-    void everyResultArrivesOnTheCallersContext(Kinds kind) {
+    void everyResultArrivesOnTheCallersContext(ContextKind kind) {
         ContextInternal context = context(kind);
         VertxLockClient locks = VertxLockClient.create(vertx, InMemoryLockBackend.create());
 
         on(
                 context,
                 () -> Future.join(List.of(
-                        note(future.createSchema()),
-                        note(future.advance(resource, first)),
-                        note(future.advance(resource, Database.token(1))),
-                        note(future.update(resource, first, "DELETE FROM log WHERE false", Tuple.tuple())),
-                        note(future.update(resource, first, "DELETE FROM nowhere", Tuple.tuple())),
-                        note(future.write(resource, first, connection -> note(Future.succeededFuture("work")))),
-                        note(future.write(
+                        recordContext(future.createSchema()),
+                        recordContext(future.advance(resource, first)),
+                        recordContext(future.advance(resource, Database.token(1))),
+                        recordContext(future.update(resource, first, "DELETE FROM log WHERE false", Tuple.tuple())),
+                        recordContext(future.update(resource, first, "DELETE FROM nowhere", Tuple.tuple())),
+                        recordContext(future.write(
+                                resource, first, connection -> recordContext(Future.succeededFuture("work")))),
+                        recordContext(future.write(
                                 resource,
                                 first,
-                                connection ->
-                                        note(connection.query("SELECT missing").execute()))),
-                        note(VertxOnce.create(only, resource)
-                                .run("id", connection -> note(Future.succeededFuture("work")))),
-                        note(future.withLock(
+                                connection -> recordContext(
+                                        connection.query("SELECT missing").execute()))),
+                        recordContext(VertxOnce.create(only, resource)
+                                .run("id", connection -> recordContext(Future.succeededFuture("work")))),
+                        recordContext(future.withLock(
                                 locks,
                                 LockRequest.of(resource + kind),
-                                lease -> note(Future.succeededFuture("work")))))));
+                                lease -> recordContext(Future.succeededFuture("work")))))));
 
         assertThat(seen).hasSize(13).containsOnly(context);
     }
@@ -133,28 +134,29 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
                 ? VertxFencingGuard.createForMySql(wrapped, FencingGuardOptions.defaults())
                 : VertxFencingGuard.create(wrapped);
         VertxLockClient locks = VertxLockClient.create(vertx, InMemoryLockBackend.create());
-        ContextInternal worker = context(Kinds.WORKER);
+        ContextInternal worker = context(ContextKind.WORKER);
 
         on(
                 worker,
                 () -> behind.withLock(
                         locks,
                         LockRequest.of(resource),
-                        lease -> note(behind.write(resource, lease.token(), tx -> note(write(tx))))
-                                .compose(done -> note(behind.update(resource, lease.token(), insert(), Tuple.tuple())))
-                                .compose(done -> note(behind.advance(resource, Database.token(1))))));
+                        lease -> recordContext(behind.write(resource, lease.token(), tx -> recordContext(write(tx))))
+                                .compose(done ->
+                                        recordContext(behind.update(resource, lease.token(), insert(), Tuple.tuple())))
+                                .compose(done -> recordContext(behind.advance(resource, Database.token(1))))));
 
         assertThat(seen).hasSize(4).containsOnly(worker);
         assertThat(written()).isEqualTo(2);
     }
 
     @Test
-    void aCheckArrivesOnTheCallersContextAndNotOnThatOfItsConnection() {
+    void aCheckCompletesOnTheCallersContextAndNotTheConnections() {
         SqlConnection connection = only.getConnection().await();
         Transaction open = connection.begin().await();
-        ContextInternal context = context(Kinds.WORKER);
+        ContextInternal context = context(ContextKind.WORKER);
 
-        on(context, () -> note(future.check(connection, resource, first)));
+        on(context, () -> recordContext(future.check(connection, resource, first)));
 
         assertThat(seen).containsExactly(context);
         open.commit().await();
@@ -164,10 +166,10 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
     @Test
     void failsWorkThatReturnsNoFuture() { // G7
         assertThatThrownBy(() ->
-                        future.write(resource, first, VertxContract::nothing).await())
+                        future.write(resource, first, VertxContract::returnNull).await())
                 .hasMessage("the work returned no future");
         assertThatThrownBy(() -> VertxOnce.create(only, resource)
-                        .run("id", VertxContract::nothing)
+                        .run("id", VertxContract::returnNull)
                         .await())
                 .hasMessage("the work returned no future");
 
@@ -225,7 +227,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
         return connection.query(insert()).execute();
     }
 
-    private <T> Future<T> note(Future<T> result) {
+    private <T> Future<T> recordContext(Future<T> result) {
         return result.onComplete(done -> seen.add(Vertx.currentContext()));
     }
 
@@ -236,8 +238,8 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
         ended.future().await();
     }
 
-    @SuppressWarnings("NullAway") // what a caller of another language may do
-    private static Future<String> nothing(SqlConnection connection) {
+    @SuppressWarnings("NullAway") // a caller in another language can return null
+    private static Future<String> returnNull(SqlConnection connection) {
         return null;
     }
 }

@@ -30,8 +30,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Two services sell from one stock, one over R2DBC and one over the Vert.x client. Each takes over from the other again and again,
- * and goes on with every token that it ever had.
+ * Two services sell from one stock, one over R2DBC and one over the Vert.x client. They take over from each other
+ * repeatedly, and keep writing with all their earlier tokens.
  */
 @Tag("nightly")
 @Timeout(value = 20, unit = TimeUnit.MINUTES) // tens of thousands of writes, on a busy machine
@@ -45,7 +45,7 @@ class VertxFencingFightTest {
     private static final long START = 1_000_000;
     private static final String READ = "SELECT quantity FROM stock";
 
-    /** What one holder has read, less one. */
+    /** Stores the quantity that the holder has read, minus one. */
     private static final String SELL = "UPDATE stock SET quantity = $1, seq = seq + 1, token = $2, op = $3";
 
     private static final List<String> TABLES = List.of(
@@ -73,35 +73,37 @@ class VertxFencingFightTest {
     private final LongAdder accepted = new LongAdder();
     private final LongAdder acknowledged = new LongAdder();
 
-    /** How a service writes. */
+    /** The two ways in which a service writes. */
     private interface Writes {
-        Mono<?> inOneStatement(GuardSubject by, FencingToken token, String sql, Object... parameters);
+        Mono<?> inOneStatement(GuardSubject service, FencingToken token, String sql, Object... parameters);
 
-        Mono<?> inTransaction(GuardSubject by, FencingToken token, Function<GuardSession, Mono<Void>> work);
+        Mono<?> inTransaction(GuardSubject service, FencingToken token, Function<GuardSession, Mono<Void>> work);
     }
 
     private final Writes guarded = new Writes() {
         @Override
-        public Mono<?> inOneStatement(GuardSubject by, FencingToken token, String sql, Object... parameters) {
-            return by.update(resource, token, sql, parameters);
+        public Mono<?> inOneStatement(GuardSubject service, FencingToken token, String sql, Object... parameters) {
+            return service.update(resource, token, sql, parameters);
         }
 
         @Override
-        public Mono<?> inTransaction(GuardSubject by, FencingToken token, Function<GuardSession, Mono<Void>> work) {
-            return by.write(resource, token, work);
+        public Mono<?> inTransaction(
+                GuardSubject service, FencingToken token, Function<GuardSession, Mono<Void>> work) {
+            return service.write(resource, token, work);
         }
     };
 
     private final Writes unguarded = new Writes() {
         @Override
-        public Mono<?> inOneStatement(GuardSubject by, FencingToken token, String sql, Object... parameters) {
-            return Mono.usingWhen(by.borrow(), session -> session.run(sql, parameters), GuardSession::close);
+        public Mono<?> inOneStatement(GuardSubject service, FencingToken token, String sql, Object... parameters) {
+            return Mono.usingWhen(service.borrow(), session -> session.run(sql, parameters), GuardSession::close);
         }
 
         @Override
-        public Mono<?> inTransaction(GuardSubject by, FencingToken token, Function<GuardSession, Mono<Void>> work) {
+        public Mono<?> inTransaction(
+                GuardSubject service, FencingToken token, Function<GuardSession, Mono<Void>> work) {
             return Mono.usingWhen(
-                    by.borrow(),
+                    service.borrow(),
                     session -> session.begin().then(work.apply(session)).then(Mono.defer(session::commit)),
                     GuardSession::close);
         }
@@ -121,8 +123,8 @@ class VertxFencingFightTest {
         assertThat(refused.sum() + retryable.sum()).isEqualTo(tried.sum()).isGreaterThanOrEqualTo(STALE_TRIES);
         assertThat(acknowledged.sum()).isGreaterThan(100);
         assertThat(database.number("SELECT count(*) FROM sale")).isEqualTo(acknowledged.sum());
-        assertThat(lost()).isZero();
-        assertThat(fallen()).isZero();
+        assertThat(lostSales()).isZero();
+        assertThat(fallenTokens()).isZero();
     }
 
     @Test
@@ -130,8 +132,8 @@ class VertxFencingFightTest {
         fight(unguarded, FEW_TRIES);
 
         assertThat(accepted.sum()).isPositive();
-        assertThat(lost()).isPositive();
-        assertThat(fallen()).isPositive();
+        assertThat(lostSales()).isPositive();
+        assertThat(fallenTokens()).isPositive();
     }
 
     private void fight(Writes writes, int tries) {
@@ -150,7 +152,7 @@ class VertxFencingFightTest {
                 retryable.sum(),
                 accepted.sum(),
                 acknowledged.sum(),
-                lost());
+                lostSales());
     }
 
     private Mono<Void> service(GuardSubject service, Writes writes, int tries) {
@@ -164,7 +166,7 @@ class VertxFencingFightTest {
                 turn(service, writes, past).repeat(storm::get));
     }
 
-    /** Takes over, then reads, computes and writes, until the other one takes over. */
+    /** Takes over, and sells until its turn ends or the other service takes over. */
     private Mono<Void> turn(GuardSubject service, Writes writes, List<FencingToken> past) {
         return Mono.defer(() -> {
             FencingToken token = token();
@@ -177,7 +179,7 @@ class VertxFencingFightTest {
                             .concatMap(
                                     i -> sell(service, writes, token, i).doOnSuccess(sold -> acknowledged.increment())))
                     .then()
-                    .onErrorResume(VertxFencingFightTest::isOver);
+                    .onErrorResume(VertxFencingFightTest::ignoreLostRace);
         });
     }
 
@@ -190,13 +192,13 @@ class VertxFencingFightTest {
                             .flatMap(
                                     quantity -> session.run(SELL, quantity - 1, token.value(), ops.incrementAndGet())));
         }
-        // as applications do: what is read is written later, by another connection
+        // Like many applications, this reads on one connection and writes later on another.
         return Mono.usingWhen(service.borrow(), session -> session.number(READ), GuardSession::close)
                 .flatMap(quantity -> writes.inOneStatement(
                         service, token, SELL, quantity - 1, token.value(), ops.incrementAndGet()));
     }
 
-    /** With a token below one whose advance is known to be committed. */
+    /** Tries a sale with a token below a committed advance. */
     private Mono<Void> stale(GuardSubject service, Writes writes, List<FencingToken> past) {
         return Mono.defer(() -> {
             long now = highest.get();
@@ -210,20 +212,20 @@ class VertxFencingFightTest {
             return sell(service, writes, overtaken.get(random.nextInt(overtaken.size())), random.nextInt(2))
                     .doOnSuccess(sold -> accepted.increment())
                     .then()
-                    .onErrorResume(this::isRefused);
+                    .onErrorResume(this::countRejection);
         });
     }
 
-    private Mono<Void> isRefused(Throwable error) {
+    private Mono<Void> countRejection(Throwable error) {
         if (error instanceof StaleTokenException) {
             refused.increment();
             return Mono.empty();
         }
-        return isOver(error).doOnSuccess(nothing -> retryable.increment());
+        return ignoreLostRace(error).doOnSuccess(nothing -> retryable.increment());
     }
 
-    /** The other one took over, or both met. */
-    private static Mono<Void> isOver(Throwable error) {
+    /** Ignores the error if the other service has taken over, or if the two have conflicted. */
+    private static Mono<Void> ignoreLostRace(Throwable error) {
         boolean retry = error instanceof FencingGuardException failed && failed.isTransient();
         return retry || error instanceof StaleTokenException ? Mono.empty() : Mono.error(error);
     }
@@ -232,12 +234,12 @@ class VertxFencingFightTest {
         return Database.token(tokens.incrementAndGet());
     }
 
-    private long fallen() {
+    private long fallenTokens() {
         return database.number("SELECT count(*) FROM (SELECT token < lag(token) OVER (ORDER BY seq) AS fell FROM sale)"
                 + " AS steps WHERE fell");
     }
 
-    private long lost() {
+    private long lostSales() {
         return database.number("SELECT (SELECT count(*) FROM sale) - (" + START + " - quantity) FROM stock");
     }
 

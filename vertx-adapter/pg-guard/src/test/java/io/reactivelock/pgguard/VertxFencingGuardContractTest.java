@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
-/** The contracts on the PostgreSQL client. Those that concern SQL run in sessions that see a hostile schema. */
+/** The contracts on the PostgreSQL client. The contracts that concern SQL run with a hostile schema. */
 @Tag("long")
 class VertxFencingGuardContractTest {
     private static final VertxFencingMetrics METRICS = new VertxFencingMetrics();

@@ -87,14 +87,14 @@ class VertxFencingGuardTest {
         proxy.swallowReplies();
 
         context.runOnContext(
-                start -> note(seen, hasty.advance(resource, token)).onComplete(timedOut -> done.complete()));
+                start -> recordContext(seen, hasty.advance(resource, token)).onComplete(timedOut -> done.complete()));
 
         await(done.future());
         assertThat(seen).containsExactly(context);
     }
 
     @Test
-    void aConnectionLostInTheWorkIsTheWorksFailure() {
+    void passesOnAConnectionLossInTheWork() {
         Future<?> write = guard.write(
                 resource,
                 token,
@@ -102,15 +102,15 @@ class VertxFencingGuardTest {
         database.await("SELECT count(*) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(60)'", 1);
         proxy.cut(Cut.FIN);
         Throwable error = failure(write);
-        // the server would sleep on
+        // Otherwise the statement would keep sleeping on the server.
         database.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(60)'");
 
         assertThat(error).isInstanceOf(ClosedConnectionException.class);
-        stillWorks();
+        assertStillWorks();
     }
 
     @Test
-    void aReplyThatComesLateReachesNobody() { // G7
+    void aLateReplyDoesNotReachTheNextQuery() { // G7
         proxy.holdReplies();
         assertKind(failure(hasty.advance(resource, token)), Kind.UNKNOWN);
         proxy.releaseReplies();
@@ -123,7 +123,7 @@ class VertxFencingGuardTest {
     }
 
     @Test
-    void aStatementThatIsStillBeingPreparedHoldsItsConnectionNoLonger() { // G7
+    void aTimeoutDuringPrepareFreesTheConnection() { // G7
         Pool plain = pool(new PoolOptions().setMaxSize(1), false);
         VertxFencingGuard unprepared = VertxFencingGuard.create(plain, HASTY);
         await(unprepared.advance(resource, token));
@@ -137,7 +137,7 @@ class VertxFencingGuardTest {
     }
 
     @Test
-    void aCheckWithoutAReplyEndsItsConnectionSoThatTheCallerCanGiveItBack() { // G7
+    void aCheckWithoutAReplyClosesTheCallersConnection() { // G7
         Throwable error = failure(only.withTransaction(connection -> {
             proxy.swallowReplies();
             return hasty.check(connection, resource, token);
@@ -145,12 +145,12 @@ class VertxFencingGuardTest {
 
         assertKind(error, Kind.TRANSIENT);
         proxy.heal();
-        stillWorks();
+        assertStillWorks();
     }
 
     @ParameterizedTest
     @EnumSource
-    void aConnectionThatEndedInThePoolIsToldOrReplaced(Cut cut) {
+    void reportsOrReplacesAConnectionThatDiedInThePool(Cut cut) {
         proxy.cut(cut);
 
         Throwable error = guard.update(resource, token, DELETE_NONE, Tuple.tuple())
@@ -161,11 +161,11 @@ class VertxFencingGuardTest {
         if (error != null) {
             assertThat(error).isInstanceOf(FencingGuardException.class);
         }
-        stillWorks();
+        assertStillWorks();
     }
 
     @Test
-    void aPoolThatGivesNoConnectionIsTransient() { // G7
+    void reportsAnExhaustedOrClosedPoolAsTransient() { // G7
         Pool impatient = pool(
                 new PoolOptions()
                         .setMaxSize(1)
@@ -186,7 +186,7 @@ class VertxFencingGuardTest {
     }
 
     @Test
-    void afterTheEndOfItsVertxACallFails() {
+    void failsCallsAfterItsVertxIsClosed() {
         Vertx other = Vertx.vertx();
         Pool pool = PgBuilder.pool()
                 .connectingTo(VertxFencingSubject.options(database, proxy.host(), proxy.port()))
@@ -200,8 +200,8 @@ class VertxFencingGuardTest {
         assertKind(failure(late.write(resource, token, connection -> Future.succeededFuture())), Kind.TRANSIENT);
     }
 
-    private void stillWorks() {
-        // a connection that was cut may be noticed late
+    private void assertStillWorks() {
+        // The pool may notice a cut connection only at its next use.
         assertThat(guard.update(resource, token, DELETE_NONE, Tuple.tuple())
                         .recover(first -> guard.update(resource, token, DELETE_NONE, Tuple.tuple()))
                         .await())
@@ -218,7 +218,7 @@ class VertxFencingGuardTest {
                 .build();
     }
 
-    private static <T> Future<T> note(List<Context> seen, Future<T> result) {
+    private static <T> Future<T> recordContext(List<Context> seen, Future<T> result) {
         return result.onComplete(done -> seen.add(Vertx.currentContext()));
     }
 

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A Vertx that counts who waits for a connection of a pool, and who has one. */
+/** A Vertx instance that counts the waiting requests and the borrowed connections of each pool. */
 final class VertxFencingMetrics implements VertxMetrics {
     private final Map<String, AtomicInteger> borrowed = new ConcurrentHashMap<>();
     private final Vertx vertx = Vertx.builder().withMetrics(options -> this).build();

@@ -331,7 +331,7 @@ record VertxFencingSubject(
         public Mono<Void> commit() {
             return Mono.defer(() -> {
                 Transaction open = connection.transaction();
-                // in the work of a write the client knows of none
+                // In the work of a write, the client has no Transaction object.
                 return open == null ? run("COMMIT") : mono(open::commit);
             });
         }

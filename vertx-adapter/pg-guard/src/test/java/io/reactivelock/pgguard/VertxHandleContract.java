@@ -21,7 +21,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The queries, prepared statements, cursors and streams of the Vert.x client, which end with the work too. */
+/**
+ * The Vert.x client's queries, prepared statements, cursors and streams, which are also usable only until the work
+ * ends.
+ */
 abstract class VertxHandleContract<D extends GuardDatabase> extends HandleContract<D> {
     private static final String THREE_ROWS = "SELECT 1 UNION SELECT 2 UNION SELECT 3";
 
@@ -95,7 +98,7 @@ abstract class VertxHandleContract<D extends GuardDatabase> extends HandleContra
     }
 
     @Test
-    void aNativeImageKnowsEachProxy() throws IOException {
+    void nativeImageHintsListEveryProxy() throws IOException {
         List<Object> handles = write(tx -> tx.prepare(THREE_ROWS)
                 .map(prepared -> List.of(tx, tx.query(THREE_ROWS), prepared, prepared.query(), prepared.cursor())));
 

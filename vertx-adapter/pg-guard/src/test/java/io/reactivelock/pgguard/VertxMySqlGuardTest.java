@@ -63,7 +63,7 @@ class VertxMySqlGuardTest extends VertxOnMySql {
         }
     }
 
-    /** A user's program, for a class loader of its own. */
+    /** A user's program, to be run in a separate class loader. */
     public static final class Alone {
         private Alone() {}
 

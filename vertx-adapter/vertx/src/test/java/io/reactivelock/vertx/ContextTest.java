@@ -37,11 +37,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.scheduler.Schedulers;
 
 @Timeout(40)
-@DisplayName("Whatever comes, comes on the context of whoever asked")
+@DisplayName("The Vert.x lock client")
 class ContextTest {
     private static final LockRequest REQUEST = LockRequest.of("order:42").waitTime(Duration.ofSeconds(20));
 
-    /** To be made before the Vertx. */
+    /** Must be registered before the Vertx instance is created. */
     private static final ContextLocal<String> REQUEST_ID = ContextLocal.registerLocal(String.class);
 
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
@@ -54,7 +54,7 @@ class ContextTest {
         vertx.close().await();
     }
 
-    /** Answers on a thread of its own, as a driver does. */
+    /** Returns a backend that replies on another thread, as a driver does. */
     private static FaultyLockBackend asynchronous(InMemoryLockBackend backend) {
         FaultyLockBackend network = FaultyLockBackend.around(backend, Schedulers.parallel());
         for (LockOperation operation : LockOperation.values()) {
@@ -69,7 +69,7 @@ class ContextTest {
         return result.future().await();
     }
 
-    /** Acquires, tries, works, is refused, waits for a loss and releases, and notes the context of each callback. */
+    /** Acquires, times out, works, loses a lease and releases, and records the context of each callback. */
     private Future<List<Context>> everyCallback() {
         List<Context> seen = Collections.synchronizedList(new ArrayList<>());
         Runnable note = () -> seen.add(ContextInternal.current());
@@ -94,12 +94,12 @@ class ContextTest {
                         locks.acquire(REQUEST.leaseTime(Duration.ofMillis(30)).withoutRenewal()))
                 .compose(VertxLease::lost)
                 .onComplete(lost -> note.run())
-                .compose(lost -> lostAtWork())
+                .compose(lost -> loseLeaseDuringWork())
                 .onComplete(lost -> note.run())
                 .map(lost -> seen);
     }
 
-    private Future<LeaseLostException> lostAtWork() {
+    private Future<LeaseLostException> loseLeaseDuringWork() {
         return locks.withLock(
                         REQUEST.leaseTime(Duration.ofMillis(30)).withoutRenewal(),
                         lease -> Promise.<LeaseLostException>promise().future())
@@ -116,8 +116,8 @@ class ContextTest {
 
     @ParameterizedTest
     @MethodSource("models")
-    @DisplayName("on the verticle's own: event loop, worker, virtual thread")
-    void onTheVerticles(ThreadingModel model) {
+    @DisplayName("calls back on the verticle's context: event loop, worker or virtual thread")
+    void callsBackOnTheVerticlesContext(ThreadingModel model) {
         Promise<Context> started = Promise.promise();
         vertx.deployVerticle(
                         new AbstractVerticle() {
@@ -133,8 +133,8 @@ class ContextTest {
     }
 
     @Test
-    @DisplayName("on a duplicated one, with its local data")
-    void onADuplicate() {
+    @DisplayName("calls back on a duplicated context, with its local data")
+    void callsBackOnADuplicatedContext() {
         ContextInternal context =
                 ((VertxInternal) vertx).createEventLoopContext().duplicate();
         context.putLocal(REQUEST_ID, "r-1");
@@ -145,33 +145,33 @@ class ContextTest {
     }
 
     @Test
-    @DisplayName("on an event loop for whoever has none")
-    void fromOutside() {
+    @DisplayName("calls back on an event loop if the caller has no context")
+    void callsBackOnAnEventLoopIfTheCallerHasNoContext() {
         assertThat(everyCallback().await())
                 .hasSize(9)
                 .allSatisfy(seen -> assertThat(seen.isEventLoopContext()).isTrue());
     }
 
     @Test
-    @DisplayName("a lease may be used from another verticle, whose results are on its own context")
-    void passedOn() {
+    @DisplayName("calls back on the context of another verticle that uses the lease")
+    void callsBackOnTheContextOfAnotherUserOfTheLease() {
         VertxInternal owner = (VertxInternal) vertx;
         ContextInternal first = owner.createEventLoopContext();
         ContextInternal second = owner.createEventLoopContext();
         VertxLease lease = on(first, () -> locks.acquire(REQUEST));
-        Promise<Context> told = Promise.promise();
+        Promise<Context> notified = Promise.promise();
         on(second, () -> {
-            lease.lost().onComplete(end -> told.complete(ContextInternal.current()));
+            lease.lost().onComplete(end -> notified.complete(ContextInternal.current()));
             return Future.succeededFuture();
         });
         Context released = on(second, () -> lease.release().map(held -> ContextInternal.current()));
         assertThat(released).isSameAs(second);
-        assertThat(told.future().await()).isSameAs(second);
+        assertThat(notified.future().await()).isSameAs(second);
     }
 
     @Test
-    @DisplayName("work that throws, returns nothing or fails is a failed future, and its lock is free")
-    void badWork() {
+    @DisplayName("fails the future and releases the lock if the work throws, fails or returns null")
+    void failsAndReleasesIfTheWorkFails() {
         RuntimeException failure = new IllegalStateException("out of stock");
         assertThatThrownBy(() -> locks.withLock(REQUEST, lease -> {
                             throw failure;
@@ -189,14 +189,14 @@ class ContextTest {
                 .isNull();
     }
 
-    @SuppressWarnings("NullAway") // what a user can get wrong
+    @SuppressWarnings("NullAway") // a user's work can return null
     private static Future<Integer> nothing(VertxLease lease) {
         return null;
     }
 
     @Test
-    @DisplayName("a lock that stays taken: empty, or a failure at the deadline")
-    void taken() {
+    @DisplayName("answers tryAcquire of a held lock with empty, and fails acquire at the deadline")
+    void reportsAHeldLockAsEmptyOrAsATimeout() {
         VertxLease held = locks.acquire(REQUEST).await();
         assertThat(locks.tryAcquire(REQUEST).await()).isEmpty();
         assertThatThrownBy(() ->
@@ -206,8 +206,8 @@ class ContextTest {
     }
 
     @Test
-    @DisplayName("work whose lease was lost before its context was free is not begun")
-    void lostOnTheWay() {
+    @DisplayName("starts no work if the lease is lost while the context is busy")
+    void startsNoWorkIfTheLeaseIsLostWhileTheContextIsBusy() {
         AtomicBoolean begun = new AtomicBoolean();
         ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
         assertThatThrownBy(() -> on(context, () -> {
@@ -216,7 +216,7 @@ class ContextTest {
                                 begun.set(true);
                                 return Future.succeededFuture();
                             });
-                    // the event loop is busy until the lock has been given back for the loss
+                    // Keeps the event loop busy until the client has given up the lost lease.
                     while (network.calls(LockOperation.LEAVE) == 0) {
                         Thread.onSpinWait();
                     }

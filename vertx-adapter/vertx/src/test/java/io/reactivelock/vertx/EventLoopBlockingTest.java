@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.blockhound.BlockingOperationError;
 
-@DisplayName("G1: no event loop of Vert.x is blocked, which here serve Lettuce, too")
+@DisplayName("G1: the client blocks no event loop that Vert.x shares with Lettuce")
 @Tag("long")
 @Tag("blocking-calls")
 class EventLoopBlockingTest {
@@ -51,8 +51,8 @@ class EventLoopBlockingTest {
     }
 
     @Test
-    @DisplayName("control: a call that blocks is found")
-    void findsWhatBlocks() {
+    @DisplayName("control: a blocking call is detected")
+    void detectsABlockingCall() {
         assertThatThrownBy(() -> loops.call(() -> {
                     LockSupport.parkNanos(1);
                     return Future.succeededFuture();
@@ -61,8 +61,8 @@ class EventLoopBlockingTest {
     }
 
     @Test
-    @DisplayName("control: work that takes too long is found")
-    void findsWhatTakesLong() {
+    @DisplayName("control: a long computation is detected")
+    void detectsALongComputation() {
         long turns = loops.call(() -> {
             long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
             long turn = 0;
@@ -76,15 +76,15 @@ class EventLoopBlockingTest {
     }
 
     @Test
-    @DisplayName("a life of a client, from its first call to its end")
+    @DisplayName("no call blocks, from the first acquire to close")
     void doesNotBlock() {
         VertxLockClient first = client();
         VertxLockClient second = client();
-        assertThat(loops.call(() -> life(first))).containsExactly(false, false);
-        // the first time, classes are loaded, which takes as long as it takes
+        assertThat(loops.call(() -> useEveryCall(first))).containsExactly(false, false);
+        // The first run loads classes, which can be slow.
         loops.blocked().clear();
 
-        assertThat(loops.call(() -> life(second))).containsExactly(false, false);
+        assertThat(loops.call(() -> useEveryCall(second))).containsExactly(false, false);
         assertThat(loops.blocked()).isEmpty();
     }
 
@@ -92,7 +92,7 @@ class EventLoopBlockingTest {
         return VertxLockClient.create(vertx, RedisLockBackend.create(redis));
     }
 
-    private Future<List<Boolean>> life(VertxLockClient client) {
+    private Future<List<Boolean>> useEveryCall(VertxLockClient client) {
         LockRequest request = LockRequest.of("life")
                 .leaseTime(Duration.ofSeconds(20))
                 .renewalInterval(Duration.ofMillis(30))

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** A lease that nobody released and nobody can reach, of a verticle that goes on. */
+/** An unreleased lease that has become unreachable while its verticle keeps running. */
 @Timeout(60)
 class ForgottenLeaseTest {
     private static final LockRequest REQUEST =
@@ -59,7 +59,7 @@ class ForgottenLeaseTest {
                 locks -> locks.tryAcquire(REQUEST).map(lease -> lease.orElseThrow()));
     }
 
-    /** In a method of its own, so that no frame of the test keeps the lease. */
+    /** Acquires in a separate method, so that no stack frame of the test keeps the lease reachable. */
     private WeakReference<VertxLease> acquireAndForget(Function<VertxLockClient, Future<VertxLease>> acquire) {
         Promise<WeakReference<VertxLease>> forgotten = Promise.promise();
         vertx.runOnContext(nothing -> acquire.apply(locks)
@@ -70,8 +70,8 @@ class ForgottenLeaseTest {
 
     @ParameterizedTest
     @MethodSource("acquires")
-    @DisplayName("C9: is not renewed until the undeploy: it is told, and ends with its validity")
-    void ends(Function<VertxLockClient, Future<VertxLease>> acquire) {
+    @DisplayName("C9: a forgotten lease is reported, and expires without waiting for the undeploy")
+    void reportsAForgottenLeaseAndLetsItExpire(Function<VertxLockClient, Future<VertxLease>> acquire) {
         WeakReference<VertxLease> lease = acquireAndForget(acquire);
         for (int i = 0; lease.get() != null; i++) {
             assertThat(i).as("garbage collections that found the lease in use").isLessThan(100);
@@ -85,22 +85,22 @@ class ForgottenLeaseTest {
     }
 
     @Test
-    @DisplayName("C9: is renewed for whoever waits for its loss, as a leader does")
-    void keptByWhoListens() {
-        Promise<LeaseLoss> told = Promise.promise();
+    @DisplayName("C9: a lease is renewed while a listener waits for its loss, as a leader does")
+    void renewsALeaseWithALossListener() {
+        Promise<LeaseLoss> loss = Promise.promise();
         WeakReference<VertxLease> lease = acquireAndForget(client ->
-                client.acquire(REQUEST).onSuccess(leader -> leader.lost().onComplete(told)));
+                client.acquire(REQUEST).onSuccess(leader -> leader.lost().onComplete(loss)));
         System.gc();
         time.advanceTimeBy(ofSeconds(30));
         assertThat(server.heldBy("lock")).isPresent();
         assertThat(Objects.requireNonNull(lease.get()).release().await()).isTrue();
-        assertThat(told.future().await()).isNull();
+        assertThat(loss.future().await()).isNull();
         assertThat(dropped).isEmpty();
     }
 
     @Test
-    @DisplayName("C9: work under a lock keeps its lease, though it never looks at it")
-    void keptByWork() {
+    @DisplayName("C9: work under a lock keeps its lease, even if it never uses the lease")
+    void renewsALeaseWhileItsWorkRuns() {
         Promise<String> work = Promise.promise();
         Promise<Void> began = Promise.promise();
         Promise<String> result = Promise.promise();

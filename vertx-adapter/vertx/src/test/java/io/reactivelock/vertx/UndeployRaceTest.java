@@ -63,7 +63,7 @@ class UndeployRaceTest {
                 .waitTime(Duration.ofMinutes(1));
     }
 
-    /** Waits, holds or works when its time comes; each keeps what it gets. */
+    /** Deploys a verticle that holds, releases or works under a lock, and undeploys it at a random moment. */
     private Mono<Void> race(int i) {
         AbstractVerticle verticle = new AbstractVerticle() {
             private @Nullable VertxLease kept;
@@ -95,8 +95,8 @@ class UndeployRaceTest {
     }
 
     @Test
-    @DisplayName("A3, C4, G2, G7: leave no lock, no waiter, nothing tied to a verticle, and no timer")
-    void leaveNothing() {
+    @DisplayName("A3, C4, G2, G7: leave no lock, no waiter, no close hook and no timer")
+    void anUndeployAtAnyMomentLeavesNothingBehind() {
         for (LockOperation operation : LockOperation.values()) {
             network.always(operation, LockFault.delayReply(Duration.ofNanos(1)));
         }
@@ -110,17 +110,17 @@ class UndeployRaceTest {
                 }))
                 .block();
         assertThat(unexpected).isEmpty();
-        assertThat(tiedTo(locks.ends)).isEmpty();
+        assertThat(closeHooks(locks.ends)).isEmpty();
         long start = System.nanoTime();
         engine.close().block(PATIENCE);
         assertThat(System.nanoTime() - start)
-                .as("a dispose has nothing to wait for")
+                .as("the duration of close, which has nothing to wait for")
                 .isLessThan(TimeUnit.SECONDS.toNanos(50));
     }
 
     @Test
-    @DisplayName("G7: what ended by itself is no longer tied to its context")
-    void untied() {
+    @DisplayName("G7: a finished call removes its close hook from its context")
+    void aFinishedCallRemovesItsCloseHook() {
         ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
         Function<Integer, Future<?>> calls = i -> switch (i % 4) {
             case 0 -> locks.acquire(request(i)).compose(VertxLease::release);
@@ -139,14 +139,14 @@ class UndeployRaceTest {
                     nothing -> calls.apply(number).<Object>mapEmpty().onComplete(done));
             done.future().await();
         }
-        assertThat(tiedTo(context.closeFuture()).stream().filter(Hold.class::isInstance))
+        assertThat(closeHooks(context.closeFuture()).stream().filter(Hold.class::isInstance))
                 .isEmpty();
-        assertThat(tiedTo(locks.ends)).isEmpty();
+        assertThat(closeHooks(locks.ends)).isEmpty();
         engine.close().block(PATIENCE);
     }
 
-    /** Vert.x does not tell. */
-    private static Set<?> tiedTo(CloseFuture future) {
+    /** Reads the close hooks by reflection, because Vert.x has no getter for them. */
+    private static Set<?> closeHooks(CloseFuture future) {
         try {
             Field children = CloseFuture.class.getDeclaredField("children");
             children.setAccessible(true);
@@ -165,7 +165,7 @@ class UndeployRaceTest {
             String name = request(i).name();
             server.heldBy(name).ifPresent(holder -> left.append(name).append(" is held "));
             if (!server.waiters(name).isEmpty()) {
-                left.append(name).append(" is waited for ");
+                left.append(name).append(" has a waiter ");
             }
         }
         return left.toString();

@@ -38,7 +38,7 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @Timeout(40)
-@DisplayName("What a verticle began ends with it")
+@DisplayName("The end of a verticle ends its waits, leases and work")
 @Tag("long")
 class UndeployTest {
     private static final String NAME = "order:42";
@@ -58,7 +58,7 @@ class UndeployTest {
         shared.close().block(PATIENCE);
     }
 
-    /** What ends the verticle. */
+    /** The event that ends the verticle's locks. */
     enum End {
         UNDEPLOY {
             @Override
@@ -82,7 +82,7 @@ class UndeployTest {
         abstract Future<Void> of(Vertx vertx, VertxLockClient locks, String deployment);
     }
 
-    /** A verticle, and what it asked for in its start. */
+    /** A deployed verticle, and the result of the call in its start method. */
     private record Deployed<T>(String id, Future<T> result) {}
 
     private <T> Deployed<T> deploy(Supplier<Future<T>> start) {
@@ -104,8 +104,8 @@ class UndeployTest {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("A3: an acquire that waits fails, and leaves the queue")
-    void waiting(End end) {
+    @DisplayName("A3: a waiting acquire fails, and leaves the queue")
+    void failsAWaiterAndLeavesTheQueue(End end) {
         Lease other = Objects.requireNonNull(shared.acquire(REQUEST).block(PATIENCE));
         Deployed<VertxLease> waiter = deploy(() -> locks.acquire(REQUEST));
         network.whenCalled(LockOperation.ENQUEUE, 2).block(PATIENCE);
@@ -121,8 +121,8 @@ class UndeployTest {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("A3, G2: a grant that was on its way is given back")
-    void inFlight(End end) {
+    @DisplayName("A3, G2: a grant in flight is released")
+    void releasesAGrantInFlight(End end) {
         network.next(LockOperation.ENQUEUE, LockFault.delayReply(Duration.ofSeconds(1)));
         Deployed<VertxLease> late = deploy(() -> locks.acquire(REQUEST));
         network.whenCalled(LockOperation.ENQUEUE, 1).block(PATIENCE);
@@ -136,11 +136,11 @@ class UndeployTest {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("C4: a lease that is held is lost, and given back before the end is over")
-    void holding(End end) {
-        Promise<LeaseLoss> told = Promise.promise();
+    @DisplayName("C4: a held lease is lost, and released before the undeploy or close completes")
+    void releasesAHeldLeaseAndReportsItsLoss(End end) {
+        Promise<LeaseLoss> lossSignal = Promise.promise();
         Deployed<VertxLease> holder = deploy(
-                () -> locks.acquire(REQUEST).onSuccess(lease -> lease.lost().onComplete(told)));
+                () -> locks.acquire(REQUEST).onSuccess(lease -> lease.lost().onComplete(lossSignal)));
         VertxLease lease = holder.result.await();
 
         network.next(LockOperation.RELEASE, LockFault.delayRequest(Duration.ofMillis(100)));
@@ -149,9 +149,9 @@ class UndeployTest {
 
         expectNothingLeft();
         assertThat(lease.isValid()).isFalse();
-        assertThat(told.future().await().reason()).isEqualTo(LeaseLoss.Reason.DISPOSED);
-        assertThat(told.future().await().token()).isEqualTo(lease.token());
-        if (end != End.CLOSED_VERTX) { // after that nobody can be told
+        assertThat(lossSignal.future().await().reason()).isEqualTo(LeaseLoss.Reason.DISPOSED);
+        assertThat(lossSignal.future().await().token()).isEqualTo(lease.token());
+        if (end != End.CLOSED_VERTX) { // a closed Vertx delivers no result
             assertThat(lease.release().await())
                     .as("C2: a release after the loss")
                     .isFalse();
@@ -160,12 +160,12 @@ class UndeployTest {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("C4: work that is under way is told, its caller is too, and its lock is given back")
-    void working(End end) {
-        Promise<LeaseLoss> told = Promise.promise();
+    @DisplayName("C4: running work and its caller learn of the loss, and the lock is released")
+    void failsRunningWorkAndReleasesItsLock(End end) {
+        Promise<LeaseLoss> lossSignal = Promise.promise();
         Promise<VertxLease> began = Promise.promise();
         Deployed<String> worker = deploy(() -> locks.withLock(REQUEST, lease -> {
-            lease.lost().onComplete(told);
+            lease.lost().onComplete(lossSignal);
             began.complete(lease);
             return Promise.<String>promise().future();
         }));
@@ -174,7 +174,7 @@ class UndeployTest {
         end.of(vertx, locks, worker.id).await();
 
         expectNothingLeft();
-        assertThat(told.future().await().reason()).isEqualTo(LeaseLoss.Reason.DISPOSED);
+        assertThat(lossSignal.future().await().reason()).isEqualTo(LeaseLoss.Reason.DISPOSED);
         assertThatThrownBy(worker.result::await)
                 .isInstanceOfSatisfying(
                         LeaseLostException.class,
@@ -183,9 +183,8 @@ class UndeployTest {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName(
-            "C7, G8: whatever those throw who are told of the end, what was held is given back, and what waited is ended")
-    void listenersThatThrow(End end) {
+    @DisplayName("C7, G8: leases are released and waiters are removed, even if their listeners throw")
+    void releasesEverythingEvenIfListenersThrow(End end) {
         Deployed<VertxLease> holder = deploy(() -> locks.acquire(REQUEST).onSuccess(lease -> {
             lease.lost().onComplete(loss -> fail());
             locks.acquire(REQUEST).onComplete(refused -> fail());
@@ -196,7 +195,7 @@ class UndeployTest {
 
         end.of(vertx, locks, holder.id).otherwiseEmpty().await();
 
-        shared.close().block(PATIENCE); // what went to the waiter in the middle of the end comes back a moment later
+        shared.close().block(PATIENCE); // a lock that went to the waiter meanwhile is released a moment later
         expectNothingLeft();
         assertThat(server.heldBy("next")).isEmpty();
     }
@@ -206,8 +205,8 @@ class UndeployTest {
     }
 
     @Test
-    @DisplayName("a lock that is released by the end is not handed to a waiter that ends, too")
-    void waitersOfTheSameVerticle() {
+    @DisplayName("a released lock does not go to a waiter of the same verticle")
+    void grantsNoLockToAWaiterOfTheSameVerticle() {
         Deployed<List<Future<VertxLease>>> crowd = deploy(() -> {
             List<Future<VertxLease>> all =
                     Stream.generate(() -> locks.acquire(REQUEST)).limit(20).toList();
@@ -225,8 +224,8 @@ class UndeployTest {
     }
 
     @Test
-    @DisplayName("what other verticles began goes on")
-    void others() {
+    @DisplayName("the leases of other verticles stay valid")
+    void keepsTheLeasesOfOtherVerticles() {
         Deployed<VertxLease> ends = deploy(() -> locks.acquire(LockRequest.of("other")));
         Deployed<VertxLease> stays = deploy(() -> locks.acquire(REQUEST));
         ends.result.await();
@@ -240,8 +239,8 @@ class UndeployTest {
     }
 
     @Test
-    @DisplayName("an undeploy waits for a server that does not answer no longer than the dispose timeout")
-    void bounded() {
+    @DisplayName("an undeploy waits for a silent server at most for the dispose timeout")
+    void waitsAtMostForTheDisposeTimeout() {
         VirtualTimeScheduler replies = VirtualTimeScheduler.create();
         FaultyLockBackend slow = FaultyLockBackend.around(server, replies);
         Deployed<VertxLease> patient = deployWith(slow, Duration.ofHours(1), "patient");
@@ -267,8 +266,8 @@ class UndeployTest {
     }
 
     @Test
-    @DisplayName("C7: a client that made its own lock client disposes it, and closes with the verticle that created it")
-    void owned() throws InterruptedException {
+    @DisplayName("C7: a client closes with the verticle that created it, and disposes its own lock client")
+    void closesAClientWithTheVerticleThatCreatedIt() throws InterruptedException {
         Set<Thread> others = timers();
         Promise<VertxLockClient> created = Promise.promise();
         String id = vertx.deployVerticle(new AbstractVerticle() {
@@ -292,7 +291,7 @@ class UndeployTest {
         own.close().await();
         for (Thread timer : ownTimers) {
             timer.join(PATIENCE.toMillis());
-            assertThat(timer.isAlive()).as("%s is there", timer).isFalse();
+            assertThat(timer.isAlive()).as("%s is alive", timer).isFalse();
         }
     }
 
@@ -303,8 +302,8 @@ class UndeployTest {
     }
 
     @Test
-    @DisplayName("a client connects, and asks whether the backend can be reached")
-    void reachable() {
+    @DisplayName("a client connects, and pings its backend")
+    void connectsAndPings() {
         locks.connect().await();
         locks.ping(Duration.ofMinutes(1)).await();
 
@@ -312,8 +311,8 @@ class UndeployTest {
     }
 
     @Test
-    @DisplayName("calls of a closed client, and on a closed Vertx, are refused in the future")
-    void refused() {
+    @DisplayName("calls on a closed client or a closed Vertx return a failed future")
+    void failsCallsAfterAClose() {
         VertxLockClient closed = VertxLockClient.create(vertx, shared);
         closed.close().await();
         assertRefused(closed);

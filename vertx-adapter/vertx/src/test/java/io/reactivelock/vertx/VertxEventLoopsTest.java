@@ -54,8 +54,8 @@ class VertxEventLoopsTest {
     }
 
     @Test
-    @DisplayName("has one thread of its own, where it has more of them otherwise, and ends none of Vert.x")
-    void shares() {
+    @DisplayName("starts only its timer thread, and leaves the event loops running when it shuts down")
+    void startsOnlyATimerThreadAndLeavesTheEventLoopsRunning() {
         Set<String> before = threads("lettuce-");
         ClientResources resources = VertxEventLoops.clientResources(vertx);
         RedisClient redis = RedisClient.create(resources, REDIS.server().uri());
@@ -80,11 +80,11 @@ class VertxEventLoopsTest {
     }
 
     @Test
-    @DisplayName("is refused where the two use different transports")
-    void refused() {
+    @DisplayName("is refused if Lettuce and Vert.x use different transports")
+    void rejectsDifferentTransports() {
         Vertx other = Vertx.vertx(new VertxOptions().setPreferNativeTransport(!vertx.isNativeTransportEnabled()));
         if (other.isNativeTransportEnabled() == vertx.isNativeTransportEnabled()) {
-            System.out.println("Not tested on this platform, which has no native transport: two different ones");
+            System.out.println("Not tested without a native transport: the rejection of different transports");
         } else {
             assertThatThrownBy(() -> VertxEventLoops.clientResources(other))
                     .isInstanceOf(IllegalStateException.class)

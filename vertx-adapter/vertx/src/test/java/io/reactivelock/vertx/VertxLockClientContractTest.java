@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** All that a client has to do, seen through futures. */
+/** The contracts of a lock client, run through futures. */
 class VertxLockClientContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

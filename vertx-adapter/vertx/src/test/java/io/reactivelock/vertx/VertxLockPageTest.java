@@ -104,7 +104,7 @@ class VertxLockPageTest {
 
     @Test
     @DisplayName("is read-only by default")
-    void readOnly() throws TimeoutException {
+    void isReadOnlyByDefault() throws TimeoutException {
         assertThat(send(HttpMethod.GET, "/plain", "").body()).containsIgnoringCase("<!doctype html>");
         assertThat(revoke("/plain").status()).isEqualTo(403);
         assertThat(send(HttpMethod.GET, "/plain?view=lock&name=item%3A1", "").body())
@@ -114,7 +114,7 @@ class VertxLockPageTest {
     @ParameterizedTest
     @ValueSource(strings = {"/direct", "/read/passed", "/late"})
     @DisplayName("revokes and limits bodies, also behind a body handler or an asynchronous authentication")
-    void revokes(String path) throws TimeoutException {
+    void revokesAndLimitsBodiesBehindOtherHandlers(String path) throws TimeoutException {
         assertThat(send(HttpMethod.GET, path, "").status()).isEqualTo(200);
         assertThat(send(HttpMethod.POST, path, "x".repeat(20 * PageRequest.MAX_BODY_BYTES))
                         .status())
@@ -126,7 +126,7 @@ class VertxLockPageTest {
 
     @Test
     @DisplayName("names the remedy if another handler has taken the body")
-    void forgottenBody() throws TimeoutException {
+    void namesTheRemedyIfAnotherHandlerHasTakenTheBody() throws TimeoutException {
         Reply reply = revoke("/read/forgotten");
 
         assertThat(reply.status()).isEqualTo(500);
@@ -135,7 +135,7 @@ class VertxLockPageTest {
 
     @Test
     @DisplayName("sends updates, and stops when the browser has left")
-    void updates() throws TimeoutException {
+    void sendsUpdatesUntilTheBrowserLeaves() throws TimeoutException {
         Promise<HttpClientResponse> seen = Promise.promise();
         http.request(HttpMethod.GET, port, "127.0.0.1", "/counted")
                 .compose(request -> request.putHeader("Accept", "text/event-stream")

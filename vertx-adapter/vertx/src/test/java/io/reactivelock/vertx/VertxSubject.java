@@ -12,14 +12,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
-/** The adapter, turned back into what the contracts of a client know. */
+/** Presents the Vert.x client to the contracts of a lock client. */
 record VertxSubject(VertxLockClient client) implements LockSubject {
-    /** A future begins at once, so the call is made on subscription. */
+    /** Defers the call to the subscription, because a future starts at once. */
     private static <T> Mono<T> mono(Supplier<Future<T>> call) {
         return Mono.fromCompletionStage(() -> call.get().toCompletionStage());
     }
 
-    /** As {@link #mono}, but for what is refused at call time: that call is made at once. */
+    /** Like {@link #mono}, but makes a call with bad arguments at once, so that it throws at call time. */
     private static <T> Mono<T> mono(boolean refused, Supplier<Future<T>> call) {
         if (!refused) {
             return mono(call);
@@ -40,7 +40,7 @@ record VertxSubject(VertxLockClient client) implements LockSubject {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // a null is the client's to refuse
+    @SuppressWarnings("NullAway") // passes null on, for the client to reject
     public <T> Mono<T> withLock(LockRequest request, Function<? super Lease, ? extends Mono<T>> work) {
         Function<VertxLease, Future<T>> futureWork = work == null
                 ? null

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import reactor.blockhound.BlockHound;
 
-/** Event loops on which a call that blocks fails, and one that takes too long is noted. For a JVM of its own. */
+/** Event loops that fail a blocking call and record a long computation. BlockHound needs a separate JVM. */
 public final class WatchedEventLoops {
     private static final long LIMIT_MILLIS = 100;
 
@@ -31,7 +31,7 @@ public final class WatchedEventLoops {
             .setMaxEventLoopExecuteTimeUnit(TimeUnit.MILLISECONDS)
             .setBlockedThreadCheckInterval(5));
 
-    /** Before any thread that is watched starts. */
+    /** Installs BlockHound. Call this before any watched thread starts. */
     public static void install() {
         BlockHound.builder()
                 .loadIntegrations()
@@ -44,7 +44,7 @@ public final class WatchedEventLoops {
         return vertx;
     }
 
-    /** Where a loop was found to take too long, in frames of ours. */
+    /** Returns the project's stack frames in which an event loop computed for too long. */
     public Queue<String> blocked() {
         return blocked;
     }

@@ -24,7 +24,7 @@ record HibernateStatements(Mutiny.SessionFactory factory, Mutiny.Session session
                         current -> current.createNativeQuery(write.text()).executeUpdate()));
     }
 
-    /** A query that exists before the end of the work has only the gate of its connection in its way. */
+    /** Builds the query before the work ends. Only the gate of its connection can then stop it. */
     @Override
     public Mono<Mono<Void>> split(Form form, Ledger.Write write) {
         Uni<Mutiny.Query<Object>> query = Uni.createFrom().item(() -> session.createNativeQuery(write.text()));

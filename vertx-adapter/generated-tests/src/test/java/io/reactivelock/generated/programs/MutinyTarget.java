@@ -21,7 +21,7 @@ import org.hibernate.reactive.mutiny.Mutiny;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** An application with the libraries of Quarkus 3. Each call has a context of its own, as a request has. */
+/** An application with the libraries of Quarkus 3. Each call has its own context, like a request. */
 final class MutinyTarget implements Target {
     private final ContextInternal context;
     private final Pool pool;

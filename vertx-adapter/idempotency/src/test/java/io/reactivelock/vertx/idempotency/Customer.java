@@ -50,7 +50,9 @@ final class Customer {
         return client.request(method, port, "127.0.0.1", uri);
     }
 
-    /** Sends a request with header names and values in turn. It runs on one context, which misses no early reply. */
+    /**
+     * Sends a request with alternating header names and values. It runs on one context, so it misses no early reply.
+     */
     Future<Reply> send(HttpMethod method, String uri, String body, String... headers) {
         return Future.future(reply -> context.runOnContext(nothing -> open(method, uri)
                 .compose(request -> {
@@ -74,7 +76,7 @@ final class Customer {
         return send(HttpMethod.POST, "/payments", key, "Idempotency-Key", key);
     }
 
-    /** Repeats a request while the server asks for that. */
+    /** Repeats a request while the reply has a Retry-After header. */
     Future<Reply> retrying(Supplier<Future<Reply>> request) {
         return request.get()
                 .compose(reply -> reply.headers().contains("Retry-After")

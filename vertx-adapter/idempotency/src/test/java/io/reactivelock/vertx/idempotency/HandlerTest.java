@@ -146,7 +146,7 @@ class HandlerTest extends ServedShop {
     }
 
     @Test
-    @DisplayName("A failure of the work rolls back, and reaches the failure handlers as it is")
+    @DisplayName("A failure of the work rolls back, and reaches the failure handlers unchanged")
     void passesFailuresOn() {
         for (Throwable failure : List.of(new HttpException(413), new TimeoutException("of another service"))) {
             Customer customer = serve(HTTP_1_1, router -> {
@@ -210,7 +210,7 @@ class HandlerTest extends ServedShop {
     }
 
     @Test
-    @DisplayName("R7: a route needs a BodyHandler, and a generous one does not lift the limit")
+    @DisplayName("R7: a route needs a BodyHandler, and a higher limit of that handler does not apply")
     void needsTheBody() {
         Customer customer = serve(HTTP_1_1, router -> {
             router.post("/payments").handler(BodyHandler.create(false));
@@ -304,7 +304,8 @@ class HandlerTest extends ServedShop {
         int atTheStop = closed.get() + undeployed.get();
         VertxIdempotency.create(vertx, failing(running), often);
         until(() -> running.get() > 6);
-        assertThat(closed.get() + undeployed.get()).isBetween(atTheStop, atTheStop + 2); // each may have just begun
+        assertThat(closed.get() + undeployed.get())
+                .isBetween(atTheStop, atTheStop + 2); // a sweep of each instance may have just begun
     }
 
     /** Returns a pool that counts the requests for a connection, and has none. */

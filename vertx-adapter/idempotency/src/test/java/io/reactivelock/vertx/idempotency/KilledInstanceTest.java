@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An instance in a JVM of its own, which gets SIGKILL. */
+/** An instance in a separate JVM, which gets SIGKILL. */
 @Tag("nightly")
 class KilledInstanceTest {
     enum Moment {
@@ -80,7 +80,7 @@ class KilledInstanceTest {
                 lost = new Customer(vertx, Integer.parseInt(read(output, "port ")), HttpVersion.HTTP_1_1).post("k");
                 assertThat(read(output, "at ")).isEqualTo(moment.name());
                 assertThat(payments()).isEqualTo(committed ? 1 : 0);
-                child.toHandle().destroyForcibly(); // leaves the input open, whose end would also stop the child
+                child.toHandle().destroyForcibly(); // keeps the input open, as its end also stops the child
                 child.waitFor();
             } finally {
                 child.destroyForcibly();
@@ -110,7 +110,7 @@ class KilledInstanceTest {
         }
     }
 
-    /** Serves one request up to a moment, and waits there. Arguments: the database, the sale and the moment. */
+    /** Serves one request, and stops at the given moment. Arguments: the database, the sale and the moment. */
     static final class Instance {
         private Instance() {}
 

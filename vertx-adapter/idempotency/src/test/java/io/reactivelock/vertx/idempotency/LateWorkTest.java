@@ -24,7 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Work whose response comes after the end of its time, its request or its transaction. */
+/** Work that returns its response after its time limit, after its request has ended, or after a failed statement. */
 class LateWorkTest extends ServedShop {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

@@ -41,7 +41,7 @@ abstract class TransactionContract extends ServedShop {
 
     @Test
     @DisplayName("R2: a repeated request gets the stored status, headers and bytes, up to the longest body")
-    void replays() {
+    void replaysTheStoredResponse() {
         byte[] bytes = new byte[options.maxResponseBody()];
         new Random(1).nextBytes(bytes);
         Customer customer = serve((context, transaction) -> pay(context, transaction)
@@ -61,7 +61,7 @@ abstract class TransactionContract extends ServedShop {
     }
 
     @Test
-    @DisplayName("R3: a request gets 409 while the first one runs, and its response afterwards")
+    @DisplayName("R3: a repeat gets 409 while the first request runs, and the stored response afterwards")
     void reportsARunningRequest() {
         Promise<Void> begun = Promise.promise();
         Promise<Void> mayEnd = Promise.promise();
@@ -111,7 +111,7 @@ abstract class TransactionContract extends ServedShop {
 
     @Test
     @DisplayName("R9: the sweep deletes an expired key, and no key of another consumer")
-    void expires() {
+    void sweepsOnlyItsOwnExpiredKeys() {
         Customer other = serve(pool, options.consumer("other " + sale), this::pay);
         await(other.post("k"));
         Customer customer =
@@ -184,7 +184,7 @@ abstract class TransactionContract extends ServedShop {
 
     @Test
     @Tag("nightly")
-    @DisplayName("R1: the same with a cut every 20 request bytes and every 5 reply bytes")
+    @DisplayName("R1: a connection that is cut at every 20th request byte or every 5th reply byte pays once")
     void survivesDenseCuts() {
         cutEvery(1);
     }

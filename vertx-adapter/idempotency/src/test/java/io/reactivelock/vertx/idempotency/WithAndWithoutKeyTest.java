@@ -36,7 +36,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Work with and without a key, and the limits for requests with one, on PostgreSQL. */
+/** Work with and without a key, and the limits for requests with a key, on PostgreSQL. */
 class WithAndWithoutKeyTest extends ServedShop {
     private static final String KEY = "Idempotency-Key";
 
@@ -58,7 +58,7 @@ class WithAndWithoutKeyTest extends ServedShop {
     @TestFactory
     @Execution(ExecutionMode.SAME_THREAD)
     @DisplayName("R12: the key changes no outcome")
-    Stream<DynamicTest> equalOutcomes() {
+    Stream<DynamicTest> theKeyChangesNoOutcome() {
         await(pool.query("CREATE TABLE seat (id text UNIQUE DEFERRABLE INITIALLY DEFERRED)")
                 .execute());
         IdempotentResponse paid = IdempotentResponse.json(200, "paid").header("Set-Cookie", "a=1");
@@ -129,7 +129,7 @@ class WithAndWithoutKeyTest extends ServedShop {
 
     @Test
     @DisplayName(
-            "R12: at SERIALIZABLE, requests with different keys do not conflict, and one that waits gets the replay")
+            "R12: at SERIALIZABLE, requests with different keys do not conflict, and a waiting repeat gets the replay")
     void addsNoConflict() {
         await(pool.query("ANALYZE fencing_guard_operation").execute()); // a small table is read whole
         Promise<Void> mayEnd = Promise.promise();
@@ -183,11 +183,11 @@ class WithAndWithoutKeyTest extends ServedShop {
 
     @ParameterizedTest
     @EnumSource(names = {"HTTP_1_1", "HTTP_2"})
-    @DisplayName("R11: a body that does not fit gets 503 before it is read, until the client of another has left")
+    @DisplayName("R11: a body that does not fit in memory gets 503 unread, until another upload is abandoned")
     void limitsTheMemory(HttpVersion version) {
         Customer customer = serve(version, routes(pool, options.maxMemory(2 << 20), this::pay));
-        HttpClientRequest one = announce(customer);
-        HttpClientRequest other = announce(customer);
+        HttpClientRequest one = announceLargeBody(customer);
+        HttpClientRequest other = announceLargeBody(customer);
         Future<Reply> first = Customer.replyTo(one);
         Future<Reply> second = Customer.replyTo(other);
         List.of(one, other).forEach(request -> request.write("x"));
@@ -206,14 +206,14 @@ class WithAndWithoutKeyTest extends ServedShop {
     @DisplayName("R7: a body that never ends gets 408")
     void limitsTheTimeOfABody(HttpVersion version) {
         HttpClientRequest endless =
-                announce(serve(version, routes(pool, options.timeLimit(Duration.ofMillis(100)), this::pay)));
+                announceLargeBody(serve(version, routes(pool, options.timeLimit(Duration.ofMillis(100)), this::pay)));
         Future<Reply> reply = Customer.replyTo(endless);
         endless.write("x");
 
         await(reply).assertProblem(408, "within 100 ms");
     }
 
-    private static HttpClientRequest announce(Customer customer) {
+    private static HttpClientRequest announceLargeBody(Customer customer) {
         return await(customer.open(POST, "/")).putHeader(KEY, "k").putHeader("Content-Length", "1000000");
     }
 }

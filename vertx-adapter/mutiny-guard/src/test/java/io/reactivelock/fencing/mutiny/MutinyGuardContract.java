@@ -235,7 +235,7 @@ abstract class MutinyGuardContract {
     }
 
     @Test
-    void markForRollbackKeepsTheItem() {
+    void markForRollbackRollsBackAndStillEmitsTheResult() {
         Object item = await(locked(lease -> shop.sessions.write(
                 lease,
                 session -> change(session)

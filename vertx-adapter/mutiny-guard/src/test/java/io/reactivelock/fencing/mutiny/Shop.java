@@ -56,7 +56,7 @@ final class Shop implements AutoCloseable {
                 "CREATE SCHEMA " + schema);
     }
 
-    /** Builds and subscribes to a call on a context of its own, as Quarkus does for a request. */
+    /** Builds and subscribes to a call on a new duplicated context, as Quarkus does for a request. */
     <T> Uni<T> request(Supplier<Uni<? extends T>> call) {
         Context context = ((ContextInternal) vertx.getDelegate().getOrCreateContext()).duplicate();
         return Uni.createFrom().deferred(call).runSubscriptionOn(task -> context.runOnContext(nothing -> task.run()));
