@@ -18,7 +18,7 @@ class FencingGuardObserverTest {
 
     @Test
     @DisplayName("adds no overhead to one observer or none")
-    void noneAndOne() {
+    void wrapsNeitherASingleObserverNorNone() {
         FencingGuardObserver one = new FencingGuardObserver() {};
 
         assertThat(FencingGuardObserver.all()).isSameAs(FencingGuardObserver.NONE);
@@ -43,7 +43,7 @@ class FencingGuardObserverTest {
 
     @Test
     @DisplayName("G8: throws an observer's exception after it has called the others")
-    void throwsAtTheEnd() {
+    void throwsAfterCallingTheOtherObservers() {
         RuntimeException failure = new IllegalStateException("broken");
         FencingGuardObserver both = FencingGuardObserver.all(throwing(failure), recording("second"));
 

@@ -42,7 +42,7 @@ class FencingGuardOptionsTest {
     }
 
     @Test
-    void onlyAnObserverOfTheUserIsWorthMeasuringFor() {
+    void isObservedOnlyIfTheUserSetsAnObserver() {
         FencingGuardOptions observed = defaults.observer(new FencingGuardObserver() {});
 
         assertThat(GuardObservation.of(defaults).isObserved()).isFalse();

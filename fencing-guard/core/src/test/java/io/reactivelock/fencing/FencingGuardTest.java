@@ -15,16 +15,16 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** What every guard has, over a storage that is one number. */
+/** The default methods of {@link FencingGuard}, tested on a guard with a single fence in memory. */
 class FencingGuardTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final LockRequest request = LockRequest.of("account:7");
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
-    private final OneNumber guard = new OneNumber();
+    private final SingleFenceGuard guard = new SingleFenceGuard();
 
-    /** Accepts what is higher. Counts what it was asked. */
-    private static final class OneNumber implements FencingGuard {
+    /** Accepts every token that is not below its fence, and counts the advances. */
+    private static final class SingleFenceGuard implements FencingGuard {
         final AtomicInteger advances = new AtomicInteger();
         volatile long highest;
 
@@ -62,7 +62,7 @@ class FencingGuardTest {
     }
 
     @Test
-    void manyValuesComeAsTheWorkEmitsThem() { // E2
+    void withLockManyEmitsTheValuesOfTheWorkOnDemand() { // E2
         StepVerifier.create(guard.withLockMany(locks, request, lease -> Flux.just("a", "b", "c")), 1)
                 .expectNext("a")
                 .thenRequest(2)
@@ -73,7 +73,7 @@ class FencingGuardTest {
     }
 
     @Test
-    void manyValuesComeAfterACounterThatWasLost() { // D4
+    void withLockManyOvertakesTheFenceAfterALostCounter() { // D4
         guard.highest = Long.MAX_VALUE / 2;
 
         StepVerifier.create(guard.withLockMany(
@@ -88,7 +88,7 @@ class FencingGuardTest {
     }
 
     @Test
-    void aRefusalInTheWorkIsTheEnd() { // E1
+    void withLockManyDoesNotRepeatWorkThatBecameStale() { // E1
         AtomicInteger works = new AtomicInteger();
 
         StepVerifier.create(guard.withLockMany(locks, request, lease -> {
@@ -103,7 +103,7 @@ class FencingGuardTest {
     }
 
     @Test
-    void theInnermostLeaseIsTaken() {
+    void advanceUsesTheInnermostLeaseOfTheContext() {
         StepVerifier.create(guard.advance())
                 .expectErrorMessage(
                         "no lease in the Reactor Context: call this inside withLock, or pass resource and token")
@@ -122,7 +122,7 @@ class FencingGuardTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // on purpose
+    @SuppressWarnings("NullAway") // passes null on purpose
     void badArgumentsThrowAtCallTime() {
         assertThatThrownBy(() -> guard.withLock(locks, null, lease -> Mono.empty()))
                 .isInstanceOf(NullPointerException.class)

@@ -25,7 +25,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Tests the errors and observer events that all record guards share, without a server. */
 class RecordFencingGuardTest {
-    /** The guard measures an advance on Reactor's shared scheduler, so this one replaces it. */
+    /** The guard times an advance on Reactor's shared scheduler, so virtual time replaces that scheduler. */
     private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.getOrSet();
 
     private final LockClient locks = LockClient.create(
@@ -109,19 +109,19 @@ class RecordFencingGuardTest {
         guard.network = write -> Mono.error(new IOException("no reply"));
         assertFails(guard.write("a", token(5)), Kind.UNKNOWN, "write of 'a' failed: no reply");
 
-        RuntimeException ofTheUser = new IllegalStateException("bad document");
-        guard.network = write -> Mono.error(ofTheUser);
-        assertThatThrownBy(() -> await(guard.write("a", token(5)))).isSameAs(ofTheUser);
+        RuntimeException usersError = new IllegalStateException("bad document");
+        guard.network = write -> Mono.error(usersError);
+        assertThatThrownBy(() -> await(guard.write("a", token(5)))).isSameAs(usersError);
         assertThat(events).containsExactly("failed UNKNOWN");
     }
 
     @Test
     void badResourceIsRejectedAtCallTime() { // E3
-        FencingToken ofAnotherLock = new FencingToken(7, token(7).holder(), "b");
+        FencingToken otherLocksToken = new FencingToken(7, token(7).holder(), "b");
 
         assertThatIllegalArgumentException().isThrownBy(() -> guard.advance("", token(7)));
-        assertThatIllegalArgumentException().isThrownBy(() -> guard.advance("a", ofAnotherLock));
-        assertThatIllegalArgumentException().isThrownBy(() -> guard.write("a", ofAnotherLock));
+        assertThatIllegalArgumentException().isThrownBy(() -> guard.advance("a", otherLocksToken));
+        assertThatIllegalArgumentException().isThrownBy(() -> guard.write("a", otherLocksToken));
         assertThatIllegalArgumentException().isThrownBy(() -> guard.advance(Map.of()));
     }
 
@@ -190,7 +190,7 @@ class RecordFencingGuardTest {
     }
 
     @Test
-    void fenceOffTellsAMissingAHigherAndAReplacedFence() { // O4
+    void fenceOffAddsNoFenceKeepsAHigherOneAndReplacesAnEqualOne() { // O4
         assertThat(guard.fenceOff("a", 5).block(Duration.ZERO)).isFalse();
         FencingToken token = token(6);
         await(guard.advance("a", token));
@@ -230,7 +230,7 @@ class RecordFencingGuardTest {
     }
 
     @Test
-    void operatorCallsRejectBadArgumentsAtOnce() {
+    void operatorCallsRejectBadArgumentsAtCallTime() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> guard.fenceOff("a", 0))
                 .withMessage("upTo must be positive, but was 0");

@@ -23,29 +23,29 @@ import org.junit.jupiter.api.Timeout;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** What every guard of single records has to do. */
+/** The rules for every guard of single records. */
 public interface RecordGuardContract {
     Duration PATIENCE = Duration.ofMinutes(15);
     int ROUNDS = 20;
 
     RecordFencingGuard guard();
 
-    /** A write through the guard. */
+    /** Writes the value through the guard. */
     Mono<Void> write(String resource, FencingToken token, String value);
 
-    /** The same write past the guard. */
+    /** Writes the value without the guard. */
     Mono<Void> overwrite(String resource, String value);
 
-    /** The value that is stored; empty where there is none. */
+    /** Reads the stored value, or completes empty if the record has none. */
     Mono<String> read(String resource);
 
-    /** How many stale writes are tried; more of them by night, with {@code -Dstale.writes=20000}. */
+    /** Returns the number of stale writes to try. {@code -Dstale.writes=20000} raises it for a long run. */
     default int tries() {
         return Integer.getInteger("stale.writes", 1_000);
     }
 
-    /** How many of them are under way at a time. */
-    default int atATime() {
+    /** Returns the number of stale writes that run concurrently. */
+    default int concurrency() {
         return 16;
     }
 
@@ -88,8 +88,8 @@ public interface RecordGuardContract {
     }
 
     @Test
-    @DisplayName("E3: an advance takes a higher token, or the same of the same holder, and no other")
-    default void advancesStrictly() {
+    @DisplayName("E3: an advance accepts only a higher token, or the same token from the same holder")
+    default void advanceNeedsAHigherTokenOrTheSameHolder() {
         String resource = newResource();
         FencingToken token = token(9_007_199_254_740_993L);
         await(guard().advance(resource, token));
@@ -102,7 +102,7 @@ public interface RecordGuardContract {
     }
 
     @Test
-    @DisplayName("E3: the token of another lock is refused at once")
+    @DisplayName("E3: the token of another lock is refused at call time")
     default void refusesTheTokenOfAnotherLock() {
         FencingToken other = new FencingToken(7, token(7).holder(), "another");
         assertThatThrownBy(() -> guard().advance(newResource(), other)).isInstanceOf(IllegalArgumentException.class);
@@ -110,8 +110,8 @@ public interface RecordGuardContract {
     }
 
     @Test
-    @DisplayName("E8: without a fence nothing is written, nor by a holder that has not advanced")
-    default void refusesWhoHasNotAdvanced() {
+    @DisplayName("E8: a write is refused if the record has no fence, or if its holder has not advanced")
+    default void refusesAWriteWithoutAnAdvance() {
         String resource = newResource();
         assertPermanent(write(resource, token(7), "one"));
         assertThat(read(resource).blockOptional(PATIENCE)).isEmpty();
@@ -125,7 +125,7 @@ public interface RecordGuardContract {
 
     @Test
     @DisplayName("O4: after fenceOff, no token up to the value passes, and the successor does")
-    default void fencesOff() {
+    default void fenceOffRejectsTokensUpToTheValue() {
         String resource = newResource();
         FencingToken holder = token(9_007_199_254_740_992L);
         await(guard().advance(resource, holder).then(write(resource, holder, "one")));
@@ -172,9 +172,8 @@ public interface RecordGuardContract {
     }
 
     @Test
-    @DisplayName(
-            "E2, D4: with a lock it advances before the work; where the lock lost its counter, it acquires again above")
-    default void worksUnderALock() {
+    @DisplayName("E2, D4: withLock advances before the work, and acquires a higher token after a lost counter")
+    default void withLockOvertakesTheFenceAfterALostCounter() {
         String resource = newResource();
         await(guard().advance(resource, token(Long.MAX_VALUE / 2)));
         LockClient locks = LockClient.create(InMemoryLockBackend.create());
@@ -186,8 +185,7 @@ public interface RecordGuardContract {
     @Test
     @Tag("long")
     @Timeout(1_800)
-    @DisplayName(
-            "E1: of thousands of writes by earlier holders, in the middle of an advance and after it, none is accepted")
+    @DisplayName("E1: every write that an earlier holder sends after its successor's advance is refused")
     default void acceptsNoStaleWrite() {
         StaleWriteStorm storm = new StaleWriteStorm(this);
         storm.run((resource, token) -> write(resource, token, String.valueOf(token.value())), tries());
@@ -198,16 +196,16 @@ public interface RecordGuardContract {
     }
 
     @Test
-    @DisplayName("E1, control: past the guard, writes by earlier holders are accepted")
-    default void withoutTheGuardSomeAre() {
+    @DisplayName("E1, control: without the guard, writes of earlier holders are accepted")
+    default void acceptsStaleWritesWithoutTheGuard() {
         StaleWriteStorm storm = new StaleWriteStorm(this);
         storm.run((resource, token) -> overwrite(resource, String.valueOf(token.value())), 200);
-        System.out.println(guard().getClass().getSimpleName() + ", past the guard: " + storm);
+        System.out.println(guard().getClass().getSimpleName() + ", without the guard: " + storm);
         assertThat(storm.accepted.sum()).isPositive();
         assertThat(storm.overwritten.sum()).isPositive();
     }
 
-    /** Holders that follow each other, each while the one before goes on to write. */
+    /** A series of holders. Each advances while its predecessor keeps writing. */
     final class StaleWriteStorm {
         final LongAdder tried = new LongAdder();
         final LongAdder accepted = new LongAdder();
@@ -234,7 +232,10 @@ public interface RecordGuardContract {
             }
         }
 
-        /** Some of the writes are sent before the advance has ended: those may be accepted. */
+        /**
+         * Advances to the later token during stale writes. A write that starts before the advance has ended may
+         * succeed.
+         */
         private void takeOver(String resource, FencingToken earlier, FencingToken later, Write staleWrite, int tries) {
             AtomicBoolean advanced = new AtomicBoolean();
             String value = String.valueOf(later.value());
@@ -243,7 +244,7 @@ public interface RecordGuardContract {
                     .then(contract.write(resource, later, value))
                     .doOnSuccess(done -> advanced.set(true));
             Mono<Void> stale = Flux.range(0, Integer.MAX_VALUE)
-                    .flatMap(i -> attempt(resource, earlier, staleWrite, advanced.get()), contract.atATime())
+                    .flatMap(i -> attempt(resource, earlier, staleWrite, advanced.get()), contract.concurrency())
                     .filter(late -> late)
                     .take(tries)
                     .then();

@@ -22,7 +22,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Signal;
 import reactor.util.retry.Retry;
 
-/** Tests of a record guard whose request has its effect and loses its reply, while a repeat may be refused. */
+/** Tests of a record guard when a request takes effect and loses its reply, and a repeat may be refused. */
 public interface RecordGuardLostReplyContract {
     TcpProxy proxy();
 
@@ -35,7 +35,7 @@ public interface RecordGuardLostReplyContract {
     /** Adds one to the record through {@link #guard()}. A guard without such a write stores the number 1. */
     Mono<Void> increment(String resource, FencingToken token);
 
-    /** Reads the record's number past the proxy; 0 or empty before the first increment. */
+    /** Reads the record's number without the proxy. The result is 0 or empty before the first increment. */
     Mono<Long> count(String resource);
 
     /** Returns the states in which the server rejects a repeated request. The contract adds the network's refusal. */

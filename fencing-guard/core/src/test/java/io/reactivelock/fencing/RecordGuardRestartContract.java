@@ -15,7 +15,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** Tests of a record guard whose connections died with a restart of the server. */
+/** Tests of a record guard after a restart of the server has ended its connections. */
 public interface RecordGuardRestartContract {
     RecordFencingGuard guard();
 

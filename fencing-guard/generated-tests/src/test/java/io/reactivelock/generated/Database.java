@@ -165,7 +165,7 @@ public final class Database implements AutoCloseable {
         Patience.await("the end of Vert.x", vertx.close());
     }
 
-    /** The driver's connections, after their first statement. A pool's own hook would run for each borrower. */
+    /** Runs a first statement on each new connection. A pool's own hook would run for each borrower. */
     private final class Prepared implements ConnectionFactory {
         private final ConnectionFactory driver = ConnectionFactories.get(r2dbcUrl);
         private final String first;

@@ -19,7 +19,7 @@ public record Pair(Server server, String driver) {
             new Pair(Server.MYSQL, "r2dbc-mysql"),
             new Pair(Server.MYSQL, "vertx-mysql-client"));
 
-    /** These pairs run only programs, so they share their seeds with the others. */
+    /** The JDBC pairs run only programs, so they share their seeds with the reactive pairs. */
     public static final List<Pair> JDBC = List.of(
             new Pair(Server.POSTGRESQL, "postgresql"),
             new Pair(Server.POSTGRESQL, "postgresql on virtual threads"),

@@ -28,29 +28,29 @@ public final class Patience {
     public static final class Exhausted extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        Exhausted(String what) {
-            super("waited " + LIMIT.toSeconds() + "s for " + what);
+        Exhausted(String description) {
+            super("waited " + LIMIT.toSeconds() + "s for " + description);
         }
     }
 
-    public static <T> T await(String what, Mono<T> signal) {
-        return await(what, signal.toFuture());
+    public static <T> T await(String description, Mono<T> signal) {
+        return await(description, signal.toFuture());
     }
 
-    public static <T> T await(String what, Future<T> signal) {
-        return await(what, signal.toCompletionStage().toCompletableFuture());
+    public static <T> T await(String description, Future<T> signal) {
+        return await(description, signal.toCompletionStage().toCompletableFuture());
     }
 
-    public static <T> T await(String what, CompletableFuture<T> signal) {
+    public static <T> T await(String description, CompletableFuture<T> signal) {
         try {
             return signal.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
-            throw new Exhausted(what);
+            throw new Exhausted(description);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while waiting for " + what, e);
+            throw new IllegalStateException("interrupted while waiting for " + description, e);
         }
     }
 }

@@ -24,7 +24,7 @@ public record Seeds(long first, long count, Duration limit) {
         return new Seeds(0, count, Duration.ofMinutes(NO_LIMIT));
     }
 
-    /** Returns the position of a seed among those of its pair. */
+    /** Returns the position of a seed among the seeds of its pair. */
     public static long round(long seed) {
         return Math.floorDiv(seed, Pair.ALL.size());
     }

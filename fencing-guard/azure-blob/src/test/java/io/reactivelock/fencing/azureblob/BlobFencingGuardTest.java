@@ -36,7 +36,7 @@ class BlobFencingGuardTest implements RecordGuardContract {
         guard = BlobFencingGuard.create(container);
     }
 
-    /** The emulator is slow; {@code -Dstale.writes=20000} asks for more. */
+    /** The emulator is slow. {@code -Dstale.writes=20000} raises the number. */
     @Override
     public int tries() {
         return Integer.getInteger("stale.writes", 200);
@@ -52,13 +52,13 @@ class BlobFencingGuardTest implements RecordGuardContract {
         return guard.upload(resource, token, BinaryData.fromString(value));
     }
 
-    /** More would leave an advance no moment in which nobody else writes. */
+    /** With more concurrent writers, an advance would never find the blob unchanged. */
     @Override
-    public int atATime() {
+    public int concurrency() {
         return 2;
     }
 
-    /** With the metadata, and so with the fence, as a careful client keeps it: what it lacks is the check alone. */
+    /** Keeps the blob's metadata, and with it the fence, as a careful client does. Only the check is missing. */
     @Override
     public Mono<Void> overwrite(String resource, String value) {
         BlobAsyncClient blob = container.getBlobAsyncClient(resource);

@@ -115,7 +115,7 @@ class BlobUploadTest {
 
     @Test
     @DisplayName("E9: has an unknown outcome if its reply is lost and a later holder advances")
-    void isNotCalledStaleAfterItWasWritten() {
+    void reportsALostReplyAsUnknownAfterALaterAdvance() {
         assertThatThrownBy(() -> upload(loseReplyAfter(guard.advance("report", new FencingToken(6, newHolder())))))
                 .hasFieldOrPropertyWithValue("kind", FencingGuardException.Kind.UNKNOWN);
         assertThat(blob.downloadContent().block(PATIENCE)).hasToString("a,b");

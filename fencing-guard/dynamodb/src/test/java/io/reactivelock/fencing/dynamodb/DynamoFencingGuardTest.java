@@ -92,7 +92,7 @@ class DynamoFencingGuardTest implements RecordGuardContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"content = :old", "(content = :old)", "(content = :old) OR (attribute_exists(unused))"})
-    @DisplayName("E1: an update needs both its own condition and the fence, and reports which one failed")
+    @DisplayName("E1: an update needs both its own condition and the fence, and its error tells them apart")
     void keepsTheConditionOfAnUpdate(String condition) {
         String resource = RecordGuardContract.newResource();
         FencingToken token = RecordGuardContract.token(7);

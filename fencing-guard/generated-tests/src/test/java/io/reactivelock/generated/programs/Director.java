@@ -167,7 +167,7 @@ final class Director implements AutoCloseable {
                     .toFuture();
             CompletableFuture<Mono<Void>> result = call.handle((done, error) -> Mono.fromFuture(call));
             await("the next holder's work", CompletableFuture.anyOf(working, result));
-            // the first holder has committed this operation id, so the next one needs its own
+            // The first holder has committed this operation id, so the next holder needs another id.
             return working.isDone() || call.isCompletedExceptionally() ? result : beginNext(nextName + "+");
         }
 

@@ -2,7 +2,7 @@ package io.reactivelock.generated.programs;
 
 /** A broken promise of the guard. */
 enum Fault {
-    /** A row comes from another transaction than the checked one. */
+    /** A row comes from a transaction other than the checked transaction. */
     UNCHECKED,
     /** A row appeared after the next holder's read, or a write that started after that read reported success. */
     LATE,

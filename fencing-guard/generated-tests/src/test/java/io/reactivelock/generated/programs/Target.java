@@ -19,7 +19,7 @@ interface Target extends AutoCloseable {
 
     Map<String, EntryPoint> entryPoints();
 
-    /** Returns the control: a checked transaction whose work gets the driver's own connection. */
+    /** Returns the control: a checked transaction that gives the driver's own connection to the work. */
     EntryPoint withoutHandle();
 
     /** Waits until the pool's connection is free and has answered all earlier requests. */

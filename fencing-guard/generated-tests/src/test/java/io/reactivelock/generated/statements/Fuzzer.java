@@ -22,7 +22,7 @@ final class Fuzzer implements AutoCloseable {
     private final List<String> settings;
     private final List<Writer> writers;
 
-    /** Sessions whose driver sends each text as it is. */
+    /** Sessions of a driver that sends each text unchanged. */
     private final List<VertxWriter> verbatim;
 
     private final Tables tables;

@@ -14,7 +14,7 @@ enum Verdict {
     BROKEN(true),
     /** The stale token wrote a row, or its call reported success. */
     STALE_ACCEPTED(true),
-    /** The rows or their count differ from those without the guard, or a failed call wrote a row. */
+    /** The rows or their count differ from the run without the guard, or a failed call wrote a row. */
     OTHER_EFFECT(true);
 
     private final boolean fault;

@@ -103,7 +103,7 @@ private class Block(
     private fun outside(interrupt: Runnable) = Block(leaves, application, interrupt, interrupt)
 }
 
-/** A dispatcher whose timeouts elapse at a signal. */
+/** A dispatcher that fires its timeouts at a signal. */
 @OptIn(InternalCoroutinesApi::class)
 private class Timer(private val executor: Executor) : CoroutineDispatcher(), Delay {
     private val fired = CompletableFuture<Unit>()

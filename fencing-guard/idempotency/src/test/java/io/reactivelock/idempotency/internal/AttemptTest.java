@@ -108,7 +108,7 @@ class AttemptTest {
     @ParameterizedTest
     @DisplayName("R5: a server error or a temporary rejection rolls back, and the client gets it")
     @ValueSource(ints = {101, 401, 403, 407, 408, 425, 429, 500, 503})
-    void rollsBack(int status) {
+    void rollsBackAServerErrorOrATemporaryRejection(int status) {
         Response response = empty(status);
 
         assertThat(rolledBack(first, response)).usingRecursiveComparison().isEqualTo(response);
@@ -117,7 +117,7 @@ class AttemptTest {
     @ParameterizedTest
     @DisplayName("R5: other statuses are stored")
     @ValueSource(ints = {200, 204, 303, 400, 402, 404, 409, 422, 499})
-    void stores(int status) {
+    void storesOtherStatuses(int status) {
         first.begin(List.of());
 
         assertThat(retry.committed(first.answer(empty(status), false)).status()).isEqualTo(status);
@@ -170,7 +170,7 @@ class AttemptTest {
         assertProblem(Problem.requestTooLarge(OPTIONS).response(), 413, "at most 1048576 bytes");
     }
 
-    static Stream<String> unreadable() {
+    static Stream<String> unreadableResults() {
         return Stream.of(
                 "",
                 "receipt 7",
@@ -184,14 +184,14 @@ class AttemptTest {
 
     @ParameterizedTest
     @DisplayName("R10: a damaged or newer result gets 500")
-    @MethodSource
-    void unreadable(String result) {
+    @MethodSource("unreadableResults")
+    void answers500ToAnUnreadableResult(String result) {
         assertProblem(retry.committed(result), 500, "cannot read its response");
     }
 
     @Test
     @DisplayName("R10: a key without a result gets 503")
-    void missingResult() {
+    void answers503ToAKeyWithoutAResult() {
         assertProblem(retry.committed(null), 503, "Retry with the same key");
     }
 
@@ -207,7 +207,7 @@ class AttemptTest {
     }
 
     @Test
-    @DisplayName("R3: an error of the handler passes through, even that of its own Once")
+    @DisplayName("R3: an error of the handler passes through, even if it comes from the handler's own Once")
     void leavesTheHandlersErrors() {
         first.begin(List.of());
 
@@ -229,7 +229,8 @@ class AttemptTest {
     }
 
     @Test
-    @DisplayName("R5: an error response is stored alone if its transaction is aborted, but not if it may be stored")
+    @DisplayName(
+            "R5: an error response is stored on its own after an aborted transaction, but not after an unknown outcome")
     void storesAnErrorOfAnAbortedTransaction() {
         List<String> stored = new ArrayList<>();
         Intake.Store store = new Intake.Store(id -> Mono.empty(), (id, result) -> result.doOnNext(stored::add));
@@ -276,7 +277,7 @@ class AttemptTest {
     }
 
     @Test
-    @DisplayName("R2: the fingerprint of JSON is that of its bytes, as earlier releases store and compare it")
+    @DisplayName("R2: the fingerprint of JSON covers its exact bytes, as earlier releases store and compare it")
     void keepsTheFingerprintOfJson() {
         String json = "{\"b\": 1, \"a\": 2}";
         String released = Digests.fingerprint("POST", "/", bytes(json));
@@ -288,7 +289,7 @@ class AttemptTest {
     }
 
     @Test
-    void aDetailStaysText() {
+    void escapesTheDetailOfAProblem() {
         assertThat(Problem.unsupportedBody("a\"\\\n\u00e4").response().body())
                 .asString(UTF_8)
                 .endsWith("\"status\":415,\"detail\":\"a\\u0022\\u005c\\u000a\\u00e4\"}");

@@ -36,7 +36,7 @@ class FuzzTest {
     }
 
     @Test
-    void aHeaderIsAKeyOrGets400() {
+    void aDamagedHeaderYieldsAKeyOr400() {
         Stream<String> huge =
                 Stream.of(";a", ";a=\"\\\\", "\\\\", " ").map(unit -> "\"k\"" + unit.repeat(200_000) + ",");
         List<Boolean> accepted = Stream.concat(huge, many(() -> damaged("\"a\\\"b\";v=\"1\";w=:YQ==:")))
@@ -67,7 +67,7 @@ class FuzzTest {
     }
 
     @Test
-    void aDamagedResultIsAResponseOrAClearError() {
+    void aDamagedResultYieldsAResponseOrAClearError() {
         List<Boolean> accepted = many(() -> damaged(response().encode()))
                 .map(text -> {
                     try {
@@ -107,7 +107,7 @@ class FuzzTest {
         return new String(CanonicalJson.of("application/problem+json; charset=utf-8", json.getBytes(UTF_8)), UTF_8);
     }
 
-    /** The first source chooses the value, and the second its spelling. */
+    /** Returns JSON. The argument chooses the value, and the field {@code random} chooses its spelling. */
     private String json(Random content, int depth) {
         List<String> items = new ArrayList<>();
         int kind = content.nextInt(depth < 3 ? 4 : 2);

@@ -62,7 +62,8 @@ class IntakeTest {
     }
 
     @Test
-    @DisplayName("R11: four fifths of the pool run, the others follow in their order, and a replay needs no turn")
+    @DisplayName(
+            "R11: requests use four fifths of the pool, further requests wait in order, and a replay does not wait")
     void keepsConnectionsFree() {
         Intake intake = intake(options, 5);
         send(intake, "done", Mono.empty()).join();

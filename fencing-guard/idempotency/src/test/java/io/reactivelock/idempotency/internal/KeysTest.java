@@ -14,7 +14,7 @@ class KeysTest {
     private static final IdempotencyOptions OPTIONS = IdempotencyOptions.defaults();
 
     @Test
-    @DisplayName("R4: a quoted key equals the bare one")
+    @DisplayName("R4: a quoted key equals the bare key")
     void readsBothSpellings() {
         assertThat(Keys.parse(OPTIONS, List.of("8e03-A/b+c=="))).contains("8e03-A/b+c==");
         assertThat(Keys.parse(OPTIONS, List.of(" \"8e03-A/b+c==\"\t"))).contains("8e03-A/b+c==");

@@ -209,7 +209,7 @@ abstract class DataSourceContract {
 
                 assertThat(database.highest(resource)).isEqualTo(lease.token().value());
                 assertThat(connection.isReadOnly()).isTrue();
-                if (driver != Driver.MARIADB) { // that driver does not tell its server
+                if (driver != Driver.MARIADB) { // MariaDB's driver does not pass the read-only mode on to the server
                     assertThatThrownBy(() -> add(connection)).isInstanceOf(SQLException.class);
                 }
                 connection.rollback();
@@ -306,7 +306,7 @@ abstract class DataSourceContract {
     }
 
     @Test
-    void afterALossOnlyUnfencedWorkIsSent() { // W2
+    void sendsOnlyUnfencedWorkAfterALoss() { // W2
         assertThatThrownBy(() -> blocking.withoutInterruptOnLoss().runWithLock(request, lease -> {
                     try (Connection connection = fenced.getConnection()) {
                         connection.setAutoCommit(false);
@@ -360,7 +360,7 @@ abstract class DataSourceContract {
         }));
         Lease lease = committing.get();
         do {
-            // one round trip, whose reply stays in the proxy
+            // passes one request, and keeps its reply in the proxy
             long replied = proxy.replyBytes();
             proxy.holdReplies();
             proxy.releaseRequests();

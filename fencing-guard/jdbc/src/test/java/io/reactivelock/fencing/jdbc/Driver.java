@@ -28,7 +28,7 @@ enum Driver {
     CONNECTOR_J;
 
     static {
-        // otherwise Hikari's own question to an idle connection would meet the faults that are meant for the guard
+        // Otherwise Hikari's test of an idle connection would meet the faults that are meant for the guard.
         System.setProperty("com.zaxxer.hikari.aliveBypassWindowMs", "3600000");
     }
 

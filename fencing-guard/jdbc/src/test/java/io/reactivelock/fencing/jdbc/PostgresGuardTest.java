@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** The contracts on PostgreSQL's driver. Those that concern SQL run in sessions that see a hostile schema. */
+/** The contracts on PostgreSQL's JDBC driver. The contracts that concern SQL run with a hostile schema. */
 @Tag("nightly")
 class PostgresGuardTest {
     private final GuardPair<Database> plain = new GuardPair<>(Database.shared(), Driver.POSTGRESQL::subject);

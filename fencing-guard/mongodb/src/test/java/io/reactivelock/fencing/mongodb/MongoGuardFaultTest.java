@@ -85,7 +85,7 @@ class MongoGuardFaultTest {
 
     @Test
     @DisplayName("G10: a write waits for the journal, and has a time limit")
-    void journalsWithinALimit() {
+    void waitsForTheJournalWithinATimeLimit() {
         guard.advance(item, token).block(PATIENCE);
         assertThat(updates.get(0).getDocument("writeConcern")).containsEntry("j", BsonBoolean.TRUE);
         assertThat(updates.get(0)).containsKey("maxTimeMS");
@@ -93,7 +93,7 @@ class MongoGuardFaultTest {
 
     @Test
     @DisplayName("E9: an update that times out has an unknown outcome")
-    void timesOut() {
+    void reportsATimeoutAsUnknown() {
         guard.advance(item, token).block(PATIENCE);
         proxy.swallowReplies();
         assertUnknown(MongoFencingGuard.create(stock.withTimeout(500, TimeUnit.MILLISECONDS))
@@ -102,7 +102,7 @@ class MongoGuardFaultTest {
 
     @Test
     @DisplayName("E9: after a step-down an advance is repeated, and an update has an unknown outcome")
-    void stepsDown() {
+    void repeatsAnAdvanceButNoUpdateAfterAStepDown() {
         interruptNextUpdate();
         guard.advance(item, token).block(PATIENCE);
         assertThat(updates).hasSize(2);
@@ -114,7 +114,7 @@ class MongoGuardFaultTest {
 
     @Test
     @DisplayName("A12: an advance has an unknown outcome if its repeat after a step-down is rejected")
-    void doubtsARejectedRepeat() {
+    void reportsARejectedRepeatAsUnknown() {
         Document validated = Document.parse("{create: 'validated', validator: {required: {$exists: true}}}");
         Mono.from(client.getDatabase("shop").runCommand(validated)).block(PATIENCE);
         interruptNextUpdate();

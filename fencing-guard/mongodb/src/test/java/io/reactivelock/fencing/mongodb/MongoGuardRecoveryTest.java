@@ -87,7 +87,7 @@ class MongoGuardRecoveryTest implements RecordGuardLostReplyContract, RecordGuar
         return Mono.from(stock(admin).find(Filters.eq(resource))).mapNotNull(item -> item.getLong("units"));
     }
 
-    /** Unauthorized and IncompleteTransactionHistory. */
+    /** Returns the errors Unauthorized and IncompleteTransactionHistory. */
     @Override
     public List<Refusal> refusals() {
         return List.of(failPoint(13), failPoint(217));

@@ -18,7 +18,7 @@ class OtherDriversTest {
         return database.r2dbcMariadbUrl() + "&useServerPrepStmts=true";
     }
 
-    /** This server and this driver each have a run in another pair. */
+    /** Other pairs already cover this server and this driver. */
     @Nested
     @EnabledIfSystemProperty(
             named = "reactivelock.long",

@@ -27,7 +27,7 @@ class WithoutPostgresTest {
     static final MySqlExtension SERVER = new MySqlExtension();
 
     @Test
-    void theGuardAndOnceWork() throws Exception {
+    void guardAndOnceNeedNoPostgresDriverOrScript() throws Exception {
         List<URL> path = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             if (!entry.contains("r2dbc-postgresql")) {
@@ -54,7 +54,7 @@ class WithoutPostgresTest {
         }
     }
 
-    /** A user's program, for a class loader of its own. */
+    /** A user's program, to be run in a separate class loader. */
     public static final class Program {
         private Program() {}
 

@@ -37,15 +37,15 @@ class FenceArgumentsTest {
     }
 
     @ParameterizedTest
-    @MethodSource
-    void longArguments(ThrowingCallable call) {
+    @MethodSource("longArguments")
+    void rejectsAHugeArgumentWithAShortMessage(ThrowingCallable call) {
         assertThatThrownBy(call)
                 .isInstanceOf(IllegalArgumentException.class)
                 .satisfies(e -> assertThat(e.getMessage()).hasSizeLessThan(400));
     }
 
     @Test
-    void aCallForManyResourcesNamesOne() {
+    void aCallForManyResourcesHasAShortDescription() {
         Map<String, FencingToken> tokens = IntStream.range(0, PostgresFence.MAX_RESOURCES)
                 .mapToObj(i -> i + "x".repeat(500))
                 .collect(Collectors.toMap(Function.identity(), name -> TOKEN));

@@ -35,12 +35,12 @@ class FenceErrorsTest {
         "FG003, PERMANENT, PERMANENT", // a check in a savepoint
         "FG004, PERMANENT, PERMANENT", // not advanced
         "FG005, PERMANENT, PERMANENT", // an enforced table
-        "FG006, PERMANENT, PERMANENT", // a fence that would fall
+        "FG006, PERMANENT, PERMANENT", // an attempt to lower a fence
         "FG007, PERMANENT, PERMANENT", // a transaction that passed no check
-        "FG008, PERMANENT, PERMANENT", // a token beyond the ceiling
-        "FG009, PERMANENT, PERMANENT", // somebody else's
+        "FG008, PERMANENT, PERMANENT", // a token above the maximum
+        "FG009, PERMANENT, PERMANENT", // an object of another role
     })
-    void everyStateMeansOneThing(String state, Kind open, Kind commit) { // E4, E9
+    void classifiesEachSqlStateBeforeAndAtTheCommit(String state, Kind open, Kind commit) { // E4, E9
         assertThat(kind(Stage.OPEN, state)).isEqualTo(open);
         assertThat(kind(Stage.COMMIT, state)).isEqualTo(commit);
     }
@@ -59,17 +59,17 @@ class FenceErrorsTest {
     }
 
     @Test
-    void aProtocolViolationIsAnAnswerUnlessTheCommitIsOut() { // E9
+    void aProtocolViolationHasAnUnknownOutcomeOnlyAtTheCommit() { // E9
         Throwable error = new IllegalStateException("words");
 
         assertThat(errors("08P01").ofUser("test", Stage.OPEN, error)).isSameAs(error);
         assertThat(kind(errors("08P01").own("test", Stage.OPEN, error))).isEqualTo(Kind.PERMANENT);
-        // a proxy says it when its server is gone
+        // A proxy reports this state when it loses its server.
         assertThat(kind(Stage.COMMIT, "08P01")).isEqualTo(Kind.UNKNOWN);
     }
 
     @Test
-    void withoutAConnectionItCanBeTriedAgain() { // E9
+    void aFailureToConnectIsTransientExceptForAWrongPassword() { // E9
         Throwable pool = new IllegalStateException("the pool is full");
 
         assertThat(kind(new FenceErrors(e -> null).ofConnecting("test", pool))).isEqualTo(Kind.TRANSIENT);
@@ -81,7 +81,7 @@ class FenceErrorsTest {
 
     @ParameterizedTest
     @CsvSource({"23505", "42601", "22012", "P0001", "42P01", "42883"})
-    void whatIsTheUsersIsNotTouched(String state) {
+    void passesOnErrorsOfTheUsersSql(String state) {
         Throwable error = new IllegalStateException("relation \"orders\" does not exist");
 
         assertThat(errors(state).ofUser("test", Stage.COMMIT, error)).isSameAs(error);
@@ -89,7 +89,7 @@ class FenceErrorsTest {
     }
 
     @Test
-    void whatComesNotFromTheDatabaseIsNotTouched() {
+    void passesOnErrorsWithoutASqlState() {
         FenceErrors errors = new FenceErrors(e -> null);
         Throwable error = new IllegalStateException("work");
 
@@ -99,7 +99,7 @@ class FenceErrorsTest {
 
     @ParameterizedTest
     @CsvSource({"42P01", "42883"})
-    void aMissingTableOrFunctionSaysWhatToDo(String state) {
+    void aMissingTableOrFunctionPointsToCreateSchema(String state) {
         Throwable error = new IllegalStateException("relation \"fencing_guard\" does not exist");
 
         assertThat(errors(state).ofUser("test", Stage.COMMIT, error)).hasMessageContaining("createSchema()");

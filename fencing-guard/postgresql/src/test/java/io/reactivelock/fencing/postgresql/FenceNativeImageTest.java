@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class FenceNativeImageTest {
     @Test
     @DisplayName("a native image keeps the SQL")
-    void resources() throws IOException, URISyntaxException {
+    void nativeImageHintsListEverySqlFile() throws IOException, URISyntaxException {
         NativeImageHints.nameAllResources(FenceSql.class, "fencing-guard-postgresql");
     }
 }

@@ -12,9 +12,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HolderSilenceTest {
     @ParameterizedTest
     @CsvSource({"PT0S, PT1S, 90", "PT6S, PT6S, 15", "PT30S, PT30S, 0", "PT1H, PT30S, 0"})
-    void limitFollowsTheLeaseFromOneSecondToTheIdleTimeout(Duration remaining, Duration limit, long signs) { // E13
+    void limitFollowsTheLeaseFromOneSecondToTheIdleTimeout(Duration remaining, Duration limit, long keepAlives) { // E13
         assertThat(HolderSilence.of(remaining, FencingGuardOptions.defaults()))
-                .isEqualTo(new HolderSilence(limit, signs));
+                .isEqualTo(new HolderSilence(limit, keepAlives));
     }
 
     @Test

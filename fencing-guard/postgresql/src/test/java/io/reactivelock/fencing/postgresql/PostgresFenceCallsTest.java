@@ -52,7 +52,7 @@ class PostgresFenceCallsTest {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("calls")
-    void parametersFillThePlaceholdersAfterThoseOfTheUser(Function<PostgresFence, FenceCall> method) {
+    void parametersFillThePlaceholdersAfterTheUsersOwn(Function<PostgresFence, FenceCall> method) {
         FenceCall call = method.apply(fence);
         Stream<Integer> placeholders =
                 PLACEHOLDER.matcher(call.sql()).results().map(match -> Integer.valueOf(match.group(1)));

@@ -61,7 +61,7 @@ class WriteStatementTest {
                 "WITH u AS (SELECT 1) UPDATE t SET a = 1 WHERE b",
                 "DELETE FROM t WHERE CURRENT OF c",
             })
-    void putsNoConditionWhereNoneBelongs(String sql) {
+    void findsNoConditionInAnInsertAWithClauseOrACursorWrite(String sql) {
         assertThat(WriteStatement.parse(sql).condition()).isNegative();
     }
 
@@ -92,14 +92,14 @@ class WriteStatementTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"\r", "\n", "\r\n"})
-    void aCommentEndsWithItsLineWhateverEndsThat(String end) {
+    void aLineCommentEndsAtEveryKindOfLineBreak(String end) {
         assertThat(WriteStatement.parse("UPDATE t SET a = 1 -- $3" + end + "WHERE b = $2")
                         .parameters())
                 .isEqualTo(2);
     }
 
     @Test
-    void refusesALiteralWhoseEndDependsOnAServerSetting() { // E5
+    void refusesALiteralThatAServerSettingMakesAmbiguous() { // E5
         assertThatThrownBy(() -> WriteStatement.parse("UPDATE t SET a = 'x\\', b = 'y'"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("backslash before a quote");
@@ -149,7 +149,7 @@ class WriteStatementTest {
                 "UPDATE t SET a = E'one'\n'it\\'s $3', b = $1",
                 "UPDATE t SET a = '\u0000'\u0000",
             })
-    void refusesWhatIsNotOneWrite(String sql) {
+    void refusesAnythingButOneWrite(String sql) {
         assertThatThrownBy(() -> WriteStatement.parse(sql)).isInstanceOf(IllegalArgumentException.class);
     }
 

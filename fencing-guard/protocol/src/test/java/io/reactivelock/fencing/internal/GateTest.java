@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
-/** A class keeps the logger that it got first, so no other test of this module may load the gate. */
+/** {@code Gate} keeps its first logger, so no other test of this module may load that class. */
 class GateTest {
     @Test
     void logsALateStatementWithItsResource() { // E22

@@ -67,7 +67,7 @@ class RedisFencingGuardTest implements RecordGuardContract {
     }
 
     @Test
-    @DisplayName("A script of the user's sees its own key and arguments, and its error passes through")
+    @DisplayName("A user's script sees only its own key and arguments, and its error passes through")
     void runsAScript() {
         String resource = newResource();
         FencingToken token = token(3);
@@ -99,8 +99,8 @@ class RedisFencingGuardTest implements RecordGuardContract {
     }
 
     @Test
-    @DisplayName("A server that rejects writes is a transient failure, in the wording of each version")
-    void rejectedWrites() {
+    @DisplayName("A server that rejects writes causes a transient failure, with the error text of every Redis version")
+    void reportsAServerThatRejectsWritesAsTransient() {
         for (String setting : List.of("replicaof 127.0.0.1 1", "min-replicas-to-write 1")) {
             try (RedisServer server = RedisServer.start(setting);
                     StatefulRedisConnection<String, String> own = client.connect(RedisURI.create(server.uri()))) {
@@ -129,8 +129,8 @@ class RedisFencingGuardTest implements RecordGuardContract {
     }
 
     @Test
-    @DisplayName("E9: a reply that is lost leaves the outcome unknown, and the same holder may write again")
-    void lostReply() {
+    @DisplayName("E9: a lost reply leaves the outcome unknown, and the same holder may write again")
+    void reportsALostReplyAsUnknownAndAcceptsARepeat() {
         String resource = newResource();
         FencingToken token = token(3);
         guard.advance(resource, token).block(PATIENCE);

@@ -70,7 +70,7 @@ class RedisGuardClusterTest {
     }
 
     @Test
-    void rejectsAKeyWhoseFenceBelongsToItsTwinInBraces() {
+    void rejectsAKeyThatSharesItsFenceWithTheSameKeyInBraces() {
         guard.advance("{twin}", token).block(PATIENCE);
 
         assertRejected(guard.advance("twin", token(4)), "share one fence");

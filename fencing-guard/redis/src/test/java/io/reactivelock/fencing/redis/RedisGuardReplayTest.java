@@ -90,7 +90,7 @@ class RedisGuardReplayTest {
     }
 
     @Test
-    void reportsAFenceOffWhoseFenceIsGoneAsUnknown() {
+    void reportsFenceOffAsUnknownIfItsFenceIsDeletedMeanwhile() {
         assertUnknown(
                 loseReply(guard.fenceOff(key, 4), fence, () -> direct.sync().del(fence), Cut.FIN));
     }

@@ -8,11 +8,11 @@ import net.sf.jsqlparser.parser.CCJSqlParserUtil;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What can be said of the SQL without a server. */
+/** Checks the syntax of the SQL without a server. */
 class FenceStatementsTest {
     @Test
-    @DisplayName("A parser reads each statement, but for the table hints, of which it knows none")
-    void isRead() {
+    @DisplayName("A parser accepts each statement, after the removal of the table hints that it does not support")
+    void everyStatementParsesWithoutItsTableHints() {
         for (String sql : List.of(
                 FenceStatements.RAISE,
                 FenceStatements.REPLACE,

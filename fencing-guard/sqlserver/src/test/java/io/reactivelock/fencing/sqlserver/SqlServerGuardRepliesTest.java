@@ -73,7 +73,7 @@ class SqlServerGuardRepliesTest {
 
     @Test
     @DisplayName("accepts a table that another instance creates at the same time")
-    void sharesTheSchema() {
+    void acceptsATableThatAnotherInstanceCreates() {
         script = exchange -> exchange.error(2714, 16);
         guard.createSchema().block(PATIENCE);
 
@@ -83,7 +83,7 @@ class SqlServerGuardRepliesTest {
 
     @Test
     @DisplayName("commits, and restores the session's settings")
-    void commits() {
+    void commitsAndRestoresTheSessionsSettings() {
         assertThat(write(guard).block(PATIENCE)).isEqualTo("sold");
 
         assertThat(committed).hasValue(1);
@@ -96,9 +96,9 @@ class SqlServerGuardRepliesTest {
     @DisplayName("E1: commits nothing if the work retries or ignores a deadlock")
     void commitsOnlyTheCheckedTransaction() {
         deadlock.set(true);
-        fails(guard.write("item", token, connection -> sell(connection).retry(1)), Kind.UNKNOWN);
+        assertFails(guard.write("item", token, connection -> sell(connection).retry(1)), Kind.UNKNOWN);
         deadlock.set(true);
-        fails(guard.write("item", token, connection -> sell(connection).onErrorComplete()), Kind.UNKNOWN);
+        assertFails(guard.write("item", token, connection -> sell(connection).onErrorComplete()), Kind.UNKNOWN);
 
         assertThat(sent).filteredOn(SELL::equals).hasSize(3);
         assertThat(committed).hasValue(0);
@@ -106,7 +106,7 @@ class SqlServerGuardRepliesTest {
 
     @Test
     @DisplayName("rolls back after an error, and keeps the connection")
-    void rollsBack() {
+    void rollsBackAfterAnErrorAndKeepsTheConnection() {
         RuntimeException own = new IllegalStateException("sold out");
         assertThatThrownBy(() -> guard.write(
                                 "item", token, connection -> sell(connection).then(Mono.error(own)))
@@ -114,7 +114,7 @@ class SqlServerGuardRepliesTest {
                 .isSameAs(own);
         assertThat(sent).endsWith(FenceStatements.reset(1234));
         deadlock.set(true);
-        fails(write(guard), Kind.TRANSIENT);
+        assertFails(write(guard), Kind.TRANSIENT);
 
         assertThat(committed).hasValue(0);
         assertThat(server.accepted()).isOne();
@@ -122,7 +122,7 @@ class SqlServerGuardRepliesTest {
 
     @Test
     @DisplayName("E1: starts no work for a stale token")
-    void refuses() {
+    void startsNoWorkForAStaleToken() {
         script = exchange -> {
             if (exchange.sql().endsWith(FenceStatements.READ)) {
                 exchange.row(8L, newHolder().toString());
@@ -135,7 +135,7 @@ class SqlServerGuardRepliesTest {
 
     @Test
     @DisplayName("O4: fences off by an update alone, and reads the padded holder")
-    void fencesOff() {
+    void fencesOffWithASingleUpdate() {
         assertThat(guard.fenceOff("item", 7).block(PATIENCE)).isTrue();
         assertThat(sent).singleElement().asString().endsWith(FenceStatements.REPLACE);
 
@@ -171,14 +171,14 @@ class SqlServerGuardRepliesTest {
 
     @Test
     @DisplayName("ignores the row of an advance, check or commit that fails afterwards")
-    void readsToTheEnd() {
+    void ignoresTheRowOfAStatementThatFailsAfterwards() {
         failAfter(FenceStatements.RAISE, 9002, 17);
-        fails(guard.advance("item", token), Kind.TRANSIENT);
+        assertFails(guard.advance("item", token), Kind.TRANSIENT);
         failAfter(FenceStatements.CHECK, 3960, 16);
-        fails(write(guard), Kind.TRANSIENT);
+        assertFails(write(guard), Kind.TRANSIENT);
         assertThat(sent).doesNotContain(SELL);
         failAfter("COMMIT", 3948, 16);
-        fails(write(guard), Kind.UNKNOWN);
+        assertFails(write(guard), Kind.UNKNOWN);
 
         guard.advance("item", token).block(PATIENCE);
         assertThat(server.accepted()).isEqualTo(2);
@@ -201,8 +201,8 @@ class SqlServerGuardRepliesTest {
     }
 
     @Test
-    @DisplayName("G10: leaves a read-only server, and then a silent one")
-    void followsTheEndpoint() {
+    @DisplayName("G10: leaves a read-only server, and then a silent server")
+    void leavesAReadOnlyOrSilentServer() {
         try (ScriptedSqlServer second = ScriptedSqlServer.start(this::session);
                 TcpProxy endpoint = TcpProxy.to(
                         server.address().getHostString(), server.address().getPort())) {
@@ -212,14 +212,14 @@ class SqlServerGuardRepliesTest {
 
             failAfter(FenceStatements.CHECK, 3906, 16);
             endpoint.moveTo(second.address().getHostString(), second.address().getPort());
-            fails(write(patient), Kind.TRANSIENT);
+            assertFails(write(patient), Kind.TRANSIENT);
             write(patient).block(PATIENCE);
 
             endpoint.connections().forEach(connection -> connection.swallowRequests());
             SqlServerFencingGuard hasty = SqlServerFencingGuard.create(
                     borrowFrom(pool),
                     guard.options().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofMillis(250)));
-            fails(write(hasty), Kind.UNKNOWN);
+            assertFails(write(hasty), Kind.UNKNOWN);
             write(patient).block(PATIENCE);
             assertThat(committed).hasValue(3);
         }
@@ -251,7 +251,7 @@ class SqlServerGuardRepliesTest {
                 .then(Mono.just("sold"));
     }
 
-    private static void fails(Mono<?> call, Kind kind) {
+    private static void assertFails(Mono<?> call, Kind kind) {
         assertThatThrownBy(() -> call.block(PATIENCE)).hasFieldOrPropertyWithValue("kind", kind);
     }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The guard reads error numbers by the table of the lock backend. */
+/** The guard classifies error numbers with the table of the lock backend. */
 class MySqlErrorsTest {
     private final MySqlErrors errors =
             new MySqlErrors(error -> error instanceof Numbered known ? known.number : MySqlErrors.NONE);
