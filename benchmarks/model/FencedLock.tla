@@ -5,8 +5,8 @@
 (* README.md is the guide to this file. A1, E3, ... are the rules of       *)
 (* docs/spec.md.                                                           *)
 (*                                                                         *)
-(* A client is one subscription of an acquire, so it is also a holder: who *)
-(* acquires again is another client. No clock is needed. A lease may end   *)
+(* A client is one subscription of an acquire, so it is also a holder. A   *)
+(* second acquire is another client. No clock is needed. A lease may end   *)
 (* at any moment, and a client may believe in it for any time, or stop at  *)
 (* any time: that covers every pause, delay and clock fault.               *)
 (***************************************************************************)
@@ -86,7 +86,7 @@ Grant ==
        ELSE Send({Message("granted", m.client, next)}) /\ lock' = Granted(m.client, next)
     /\ UNCHANGED <<regressions, client, storage, past, accepted, broken>>
 
-\* The mistake alone: INCR first, SET NX later.
+\* Only in the variant tokenOutsideGrant: INCR first, SET NX later.
 GrantNumber ==
   /\ Is({"tokenOutsideGrant"})
   /\ \E m \in Sent("number") :
@@ -95,7 +95,7 @@ GrantNumber ==
        /\ Send({Message("granted", m.client, m.token)})
   /\ UNCHANGED <<counter, regressions, client, storage, past, accepted, broken>>
 
-\* A request that comes again finds its own lock. The answer is the one that was sent already (A2).
+\* A repeated request finds its own lock, and the reply has already been sent (A2).
 GrantAgain ==
   \E m \in Sent("acquire") :
     /\ Owns(m.client)
@@ -107,7 +107,7 @@ GrantAgain ==
     /\ Break("A2", lock' # None /\ lock'.token # lock.token)
     /\ UNCHANGED <<regressions, client, storage, past, accepted>>
 
-\* The answer is left out: all that it changes is how long the client believes, and that may be any time.
+\* The reply is left out. It only changes how long the client trusts its lease, which may be any time.
 Renew ==
   \E m \in Sent("renew") :
     /\ lock' = IF Owns(m.client) THEN [lock EXCEPT !.expires = TRUE]
@@ -144,15 +144,15 @@ Regress ==
 -------------------------------------------------------------------------------
 (* The clients.                                                             *)
 
-\* Each request of an attempt is the same, so one message stands for all. Whoever was told in a refusal which token is the highest
-\* may ask for one above (D4).
+\* All requests of an attempt are equal, so one message stands for them. A client may ask for a token above the highest
+\* token of any refusal (D4).
 Ask(c) ==
   /\ phase[c] = "idle"
   /\ phase' = [phase EXCEPT ![c] = "asking"]
   /\ \E floor \in {0} \union {m.token : m \in Sent("stale")} : Send({Message("acquire", c, floor)})
   /\ UNCHANGED <<service, token, advanced, value, storage, past, accepted, broken>>
 
-\* Its renewals and its advance are on their way from now on. That a message may be delivered never covers those that are not sent.
+\* The client sends its renewals and its advance at once. An undelivered message stands for a message that is not sent.
 TakeGrant(c) ==
   /\ phase[c] = "asking" \/ (Is({"lateGrantTaken"}) /\ phase[c] = "ended" /\ token[c] = 0)
   /\ \E m \in Sent("granted") :
@@ -162,8 +162,8 @@ TakeGrant(c) ==
   /\ phase' = [phase EXCEPT ![c] = "holding"]
   /\ UNCHANGED <<service, advanced, value, storage, past, accepted, broken>>
 
-\* Cancel, time-out, loss, a refused token, the end of the work: from now on the client sends nothing but releases. The one that
-\* compensates for a cancelled acquire may overtake it. What the storage has of it goes on.
+\* A cancel, a timeout, a loss, a refused token or the end of the work: the client now sends only releases. The release
+\* after a cancelled acquire may overtake that acquire. The client's transaction in the storage continues.
 End(c) ==
   /\ phase[c] \in {"asking", "holding", "committing"}
   /\ phase' = [phase EXCEPT ![c] = "ended"]
@@ -183,7 +183,7 @@ Read(c) ==
   /\ value' = [value EXCEPT ![c] = data]
   /\ UNCHANGED <<service, net, phase, token, advanced, storage, past, accepted, broken>>
 
-\* The write and the request to commit. An operation that is there already meets its own id (E9).
+\* The write and the request to commit. A repeat of a committed operation finds its own id (E9).
 Write(c) ==
   /\ phase[c] = "holding" /\ tx[c] = "checked" /\ value[c] # None
   /\ IF data[c] > 0 /\ ~Is({"noOperationId"})
@@ -202,8 +202,8 @@ Acknowledge(c) ==
   /\ Send({Message("release", c, 0)})
   /\ UNCHANGED <<service, token, advanced, value, fence, data, past, accepted, broken>>
 
-\* The reply to the commit did not come. The next check has to wait until the transaction is over, one way or the other. What was
-\* read may be used again by a holder that has advanced.
+\* The reply to the commit is lost. The next check waits until the transaction has ended. A holder that has advanced may
+\* reuse the value that it has read.
 Repeat(c) ==
   /\ phase[c] = "committing" /\ tx[c] \in {"none", "committed"}
   /\ phase' = [phase EXCEPT ![c] = "holding"]
@@ -221,7 +221,7 @@ RowFree ==
 Accept(t, c) == accepted' = accepted \union {[token |-> t, holder |-> c]}
 IsHighest(t, c) == fence.token = t /\ fence.holder = c
 
-\* A transaction of its own. It waits for the row lock of those that write.
+\* An advance is a separate transaction. It waits for the row lock of any writer.
 Advance ==
   \E m \in Sent("advance") :
     /\ RowFree
@@ -236,14 +236,14 @@ Advance ==
             /\ UNCHANGED <<fence, accepted>>
     /\ UNCHANGED <<service, client, data, tx, past, broken>>
 
-\* The mistake alone: the advance is part of a transaction that is rolled back after the client was answered.
+\* Only in the variant advanceRolledBack: the advance is rolled back after the client has its reply.
 AdvanceRolledBack ==
   /\ Is({"advanceRolledBack"})
   /\ \E m \in Sent("advance") : m.token > fence.token /\ Send({Message("advanced", m.client, m.token)})
   /\ UNCHANGED <<service, client, storage, past, accepted, broken>>
 
-\* The row lock that it takes lasts as long as the transaction. A refused check changes nothing, and one that passes is worth
-\* nothing until the commit: the same token may then have come from two holders, one of which was rolled back.
+\* The check's row lock lasts until the transaction ends. A refused check changes nothing. A passed check counts only at
+\* the commit, so two holders may pass with one token if the first rolls back.
 Check(c) ==
   /\ phase[c] = "holding" /\ tx[c] = "none"
   /\ \/ Is({"noGuard"})
@@ -262,8 +262,8 @@ Commit(c) ==
   /\ Break("E1", ~(token[c] > fence.token \/ IsHighest(token[c], c)))
   /\ UNCHANGED <<service, net, client, past>>
 
-\* A rollback, a deadlock, a killed session, a time-out, a lost connection. What was read in it counts no more, unless the advance
-\* was committed before.
+\* A rollback, a deadlock, a killed session, a timeout or a lost connection. The client drops the value that it read in
+\* the transaction, unless its advance was committed before.
 Abort(c) ==
   /\ tx[c] \in {"checked", "committing"}
   /\ tx' = [tx EXCEPT ![c] = "none"]
@@ -282,7 +282,7 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -------------------------------------------------------------------------------
-(* What must hold.                                                          *)
+(* The rules.                                                               *)
 
 TypeOK ==
   /\ lock = None \/ lock \in [holder : Clients, token : 1 .. MaxToken, expires : BOOLEAN]
@@ -295,10 +295,10 @@ TypeOK ==
   /\ fence \in [token : 0 .. MaxToken, holder : Clients \union {None}]
   /\ tx \in [Clients -> {"none", "checked", "committing", "committed"}]
 
-\* What was acknowledged is in the data.
+\* Every acknowledged operation is in the data.
 NoLostUpdate == \A c \in Clients : phase[c] = "acked" => data[c] > 0
 
-\* What was committed stays, acknowledged or not.
+\* Every committed operation stays, acknowledged or not.
 CommittedStays == [][\A c \in Clients : data'[c] >= data[c]]_vars
 
 \* An operation takes effect once, however often it is repeated (E9).
@@ -319,19 +319,19 @@ TokensRise == lock # None => lock.token > past
 \* An attempt that comes again keeps its token (A2, D8).
 ReplayKeepsToken == "A2" \notin broken
 
-\* A release frees nobody else's lock (C1).
+\* A release frees no other holder's lock (C1).
 ReleaseFreesOwn == "C1" \notin broken
 
 \* A renewal neither creates a lock nor touches another holder's (B3).
 RenewalCreatesNothing == "B3" \notin broken
 
-\* A client that has ended holds nothing ever again, whatever it hears: so it renews nothing (A3, B2, B5).
+\* A client that has ended never holds again after any reply, so it renews nothing (A3, B2, B5).
 EndedStaysEnded == \A m \in Sent("release") : phase[m.client] \in {"ended", "acked"}
 
-\* A grant that nobody has is on its way out (A1, A3).
+\* A grant without a client expires (A1, A3).
 OrphansExpire == lock # None /\ phase[lock.holder] \in {"ended", "acked"} => lock.expires
 
-\* Of a client that has ended, what it knew makes no difference any more.
+\* The memory of a client that has ended does not distinguish states.
 View ==
   <<service, net, storage, past, accepted, broken, phase,
     [c \in Clients |-> IF phase[c] \in {"ended", "acked"} /\ tx[c] # "committing" THEN token[c] = 0

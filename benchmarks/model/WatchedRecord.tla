@@ -1,12 +1,12 @@
 ----------------------------- MODULE WatchedRecord -----------------------------
 (***************************************************************************)
 (* A lock in a store that can compare and set a record, and has no clock:  *)
-(* whoever wants it takes it from its holder after it has seen the same    *)
+(* a waiter takes the lock from its holder after it has seen the same      *)
 (* record for a whole lease time. README.md is the guide to this file,     *)
 (* RecordLockBackend the code. A1, B1, ... are the rules of docs/spec.md.  *)
 (*                                                                         *)
-(* Time passes in steps, for all at the same rate; what rates may differ   *)
-(* by is the margins' matter. A client that is paused takes no step while  *)
+(* Time passes in steps, at the same rate for all clients; the margins in  *)
+(* the code cover clock drift. A client that is paused takes no step while *)
 (* time goes on. A client is one subscription of an acquire.               *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets, TLC
@@ -32,7 +32,7 @@ vars == <<now, record, net, phase, until, watch>>
 Symmetry == Permutations(Clients)
 Is(variant) == Variant = variant
 
-\* One form for all: a change that was asked for, one that was made, and a lock that was given back.
+\* One form for all messages: a requested change, a completed change, and a release.
 Message(kind, c, r, at) == [kind |-> kind, client |-> c, record |-> r, at |-> at]
 Of(kind, c) == {m \in net : m.kind = kind /\ m.client = c}
 Send(m) == net' = net \union {m}
@@ -49,7 +49,7 @@ Init ==
 
 Tick == now < MaxTime /\ now' = now + 1 /\ UNCHANGED <<record, net, phase, until, watch>>
 
-\* A look is answered with what was there at some time since it was sent. An answer that was overtaken by a newer one changes nothing.
+\* A read returns any value that the record had since the request. A reply that is older than the watch changes nothing.
 See(c) ==
   /\ phase[c] = "asking"
   /\ \E m \in net :
@@ -63,7 +63,8 @@ See(c) ==
 
 IsFree(w) == w.record.holder = None \/ now - w.since >= Lease
 
-\* One request for each record that was seen: that it comes again, or late, is the network's. A holder finds itself, and keeps its token (A2).
+\* One request per seen record; the network repeats or delays it. A holder that finds its own record keeps its token
+\* (A2).
 Ask(c, token) ==
   /\ \A m \in net : ~(m.kind = "change" /\ m.client = c /\ m.record.version = watch[c].record.version)
   /\ Send(Message("change", c, Record(watch[c].record.version, c, token), now))
@@ -85,7 +86,7 @@ Change ==
     /\ Send(Message("changed", m.client, record', m.at))
     /\ UNCHANGED <<now, phase, until, watch>>
 
-\* The lease counts from before the request was sent (A5, B1). One that is over stays over (B2).
+\* The lease counts from before the request was sent (A5, B1). An expired lease stays expired (B2).
 TakeGrant(c) ==
   /\ phase[c] \in {"asking", "holding"}
   /\ \E m \in Of("changed", c) :
@@ -104,7 +105,8 @@ End(c) ==
   /\ until' = [until EXCEPT ![c] = 0]
   /\ UNCHANGED <<now, record, net, watch>>
 
-\* The last of its tries, which finds the record as it is. What an attempt on its way compares with is changed, too (A3).
+\* The release's last try, which sees the current record. It also changes the version that an attempt in flight expects
+\* (A3).
 Release(c) ==
   /\ phase[c] = "ended" /\ record.version < MaxVersion
   /\ LET known == IF record.version = watch[c].record.version THEN watch[c] ELSE [record |-> record, since |-> now] IN
@@ -123,19 +125,19 @@ Spec == Init /\ [][Next]_vars
 -------------------------------------------------------------------------------
 Believes(c) == phase[c] = "holding" /\ now < until[c]
 
-\* No two believe to hold the lock at a time (B1).
+\* At most one client believes that it holds the lock (B1).
 OneHolder == \A a, b \in Clients : Believes(a) /\ Believes(b) => a = b
 
-\* Whoever believes is in the record, or was replaced by one that believes not yet: its time is over first (B1).
+\* The record names the client that believes that it holds the lock (B1).
 BelieverIsRecorded == \A c \in Clients : Believes(c) => record.holder = c
 
-\* What a client gave back it never has again, whatever arrives late (A3).
+\* A late message never brings back a released lock (A3).
 ReleasedStaysReleased == \A c \in Clients : phase[c] = "released" => record.holder # c
 
 \* A token has one holder (D1, D3).
 OneHolderOfToken ==
   \A a, b \in {m \in net : m.kind = "changed"} : a.record.token = b.record.token => a.client = b.client
 
-\* What a client that is out knew makes no difference any more.
+\* The watch of a client that has released does not distinguish states.
 View == <<now, record, net, phase, until, [c \in Clients |-> IF phase[c] = "released" THEN None ELSE watch[c]]>>
 ===============================================================================

@@ -137,7 +137,7 @@ final class Demo implements Callable<Integer> {
     }
 
     private static String sentence(Exception failure) throws Exception {
-        if (DemoFailures.areTold(failure)) {
+        if (DemoFailures.isExpected(failure)) {
             return DemoFailures.sentence(failure);
         }
         throw failure;

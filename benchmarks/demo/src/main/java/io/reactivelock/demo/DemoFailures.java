@@ -35,7 +35,7 @@ final class DemoFailures {
     }
 
     /** Returns whether a server or an option caused the failure, rather than a bug in the demo. */
-    static boolean areTold(Throwable failure) {
+    static boolean isExpected(Throwable failure) {
         return failure instanceof DemoException
                 || failure instanceof LockException
                 || failure instanceof FencingException
@@ -62,7 +62,7 @@ final class DemoFailures {
         return failure + ".";
     }
 
-    /** Returns the message of the root cause, which is the most specific one. */
+    /** Returns the message of the root cause, which is the most specific. */
     static String reason(Throwable failure) {
         Throwable innermost = failure;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -184,12 +184,12 @@ record DemoServers(
         return new Server(server.newDatabase().r2dbcMariadbUrl(), server.description(), false);
     }
 
-    private static <T> T start(String what, String otherwise, Supplier<T> start) {
+    private static <T> T start(String server, String advice, Supplier<T> start) {
         try {
             return start.get();
         } catch (RuntimeException e) {
             throw new DemoException(
-                    "The embedded " + what + " failed to start: " + DemoFailures.reason(e) + "; " + otherwise + ".", e);
+                    "The embedded " + server + " failed to start: " + DemoFailures.reason(e) + "; " + advice + ".", e);
         }
     }
 

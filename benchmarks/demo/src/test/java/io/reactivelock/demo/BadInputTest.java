@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import reactor.test.StepVerifier;
 
-@DisplayName("What cannot be done is said in one sentence, with exit code 2")
+@DisplayName("The demo reports a failure in one sentence, with exit code 2")
 @Tag("long")
 class BadInputTest {
     @ParameterizedTest(name = "{0}")
@@ -46,13 +46,13 @@ class BadInputTest {
                 "--postgres=r2dbc:h2://localhost/x | --postgres must be an R2DBC URL such as",
                 "--postgres=r2dbc:postgresql://u:p@127.0.0.1:1/x | PostgreSQL at 127.0.0.1:1 cannot be used: connection refused."
             })
-    void wrongOptionsAndUnreachableServers(String option, String sentence) {
+    void reportsAWrongOptionOrAnUnreachableServer(String option, String sentence) {
         assertRefused(Console.run(option.split(" ")), sentence);
     }
 
     @Test
-    @DisplayName("the name of a database that is not there")
-    void missingDatabase() {
+    @DisplayName("a database that does not exist")
+    void reportsAMissingDatabase() {
         PostgresServer server = PostgresServer.shared();
         String url = server.r2dbcUrl().replaceFirst("/[^/]*$", "/nowhere");
 
@@ -60,8 +60,8 @@ class BadInputTest {
     }
 
     @Test
-    @DisplayName("a user who may not create a schema")
-    void missingPermission() throws SQLException {
+    @DisplayName("a user without the right to create a schema")
+    void reportsAUserWithoutTheCreateRight() throws SQLException {
         PostgresServer server = PostgresServer.shared();
         execute(server, "CREATE ROLE visitor LOGIN PASSWORD 'visitor'");
         try {
@@ -79,14 +79,14 @@ class BadInputTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @DisplayName("a table that is missing under a worker")
+    @DisplayName("a table that a worker cannot find")
     @CsvSource(
             delimiter = '|',
             value = {
                 "NONE | The database failed: relation \"stock\" does not exist (SQLSTATE 42P01).",
                 "GUARDED | function fencing_guard_advance_2(text, bigint, text, integer) does not exist."
             })
-    void missingTable(DemoMode mode, String sentence) {
+    void reportsAMissingTable(DemoMode mode, String sentence) {
         String redis = RedisServer.shared().uri();
         String postgres = PostgresServer.shared().r2dbcUrl();
         try (DemoWorkerProcess worker = DemoWorkerProcess.start(1)) {
@@ -103,7 +103,7 @@ class BadInputTest {
 
     @Test
     @DisplayName("a worker that was killed")
-    void killedWorker() {
+    void reportsAKilledWorker() {
         try (DemoWorkerProcess worker = DemoWorkerProcess.start(2)) {
             ProcessHandle.of(worker.pid()).orElseThrow().destroyForcibly();
 
@@ -115,7 +115,7 @@ class BadInputTest {
     }
 
     @Test
-    void helpIsNoError() {
+    void printsHelpAndExitsWithZero() {
         Console console = Console.run("--help");
 
         assertThat(console.exitCode()).isZero();

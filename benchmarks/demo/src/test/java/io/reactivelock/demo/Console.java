@@ -4,7 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
-/** Runs the command in this JVM and keeps what it says. */
+/** The exit code and the output of the command, run in this JVM. */
 record Console(int exitCode, String out, String err) {
     static Console run(String... args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -12,7 +12,7 @@ class DemoPlanTest {
     private final DemoPlan plan = new DemoPlan(3, 901, 302, 10, 3, Duration.ofSeconds(1));
 
     @Test
-    void everyBuyerComesOnce() {
+    void assignsEveryBuyerOnce() {
         List<Integer> all = new ArrayList<>();
         for (int process = 0; process < plan.processes(); process++) {
             for (int item = 0; item < plan.items(); item++) {
@@ -33,7 +33,7 @@ class DemoPlanTest {
     }
 
     @Test
-    void everyUnitLiesOnAShelf() {
+    void dividesAllUnitsAmongTheItems() {
         assertThat(IntStream.range(0, plan.items()).map(plan::stockOf).sum()).isEqualTo(302);
     }
 

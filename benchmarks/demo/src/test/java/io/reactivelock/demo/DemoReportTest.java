@@ -16,7 +16,7 @@ class DemoReportTest {
             DemoMode.LOCK, 300, 340, 40, 41, 3, 0, 3, 340, 6, 3, 7.25, 1_600.5, 820, 12, 5, 612.3, 8_000);
 
     @Test
-    void jsonHasTheAgreedKeys() {
+    void jsonHasTheReleasedKeys() {
         JsonNode json =
                 JsonMapper.shared().readTree(report(guarded(0, 0, 3, 0, 0)).json());
 
@@ -56,7 +56,7 @@ class DemoReportTest {
     }
 
     @Test
-    void theConclusionAdmitsAFailure() {
+    void theConclusionReportsAFailedOrInconclusiveRun() {
         assertThat(report(guarded(1, 1, 2, 1, 0)).conclusion()).endsWith("the guard failed.");
         assertThat(report(guarded(0, 0, 0, 0, 0)).conclusion()).endsWith("shows nothing about the guard.");
     }
@@ -70,7 +70,7 @@ class DemoReportTest {
         "0,0,3,0,1,false",
         "0,0,0,0,0,false"
     })
-    void exactMeansNothingWrongAndSomethingTried(
+    void isExactOnlyWithAStaleAttemptAndNoDamage(
             long oversold, long lost, long rejected, long accepted, long historyErrors, boolean exact) {
         assertThat(report(guarded(oversold, lost, rejected, accepted, historyErrors))
                         .isExact())

@@ -27,9 +27,8 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("long")
 class DemoShopTest {
     @Test
-    @DisplayName(
-            "B9, E1: a process that was stopped writes late; without the guard the write counts, with it it is refused")
-    void theGuardIsExactWhereTheLockIsNot() {
+    @DisplayName("B9, E1: a paused process writes late; the lock alone accepts that write, and the guard refuses it")
+    void onlyTheGuardRejectsTheWriteOfAPausedProcess() {
         Console console = Console.run(
                 "--processes=2", "--buyers=60", "--stock=20", "--items=2", "--pauses=1", "--lease=400", "--json");
 
@@ -61,8 +60,8 @@ class DemoShopTest {
 
     @Test
     @Tag("nightly")
-    @DisplayName("E1: with PostgreSQL alone, lock and guard let nothing stale through either")
-    void withPostgresAlone() {
+    @DisplayName("E1: with the locks in PostgreSQL, the guard rejects every stale write")
+    void rejectsStaleWritesWithLocksInPostgres() {
         Console console = Console.run(
                 "--locks=postgres",
                 "--processes=2",
@@ -78,8 +77,8 @@ class DemoShopTest {
 
     @Test
     @Tag("nightly")
-    @DisplayName("E1: no failover grants a lock of etcd twice, and still a holder that was stopped writes late")
-    void withEtcd() {
+    @DisplayName("E1: etcd never grants a lock twice, but a paused holder still writes late and needs the guard")
+    void rejectsStaleWritesWithLocksInEtcd() {
         assumeEtcd();
         Console console =
                 Console.run("--locks=etcd", "--processes=2", "--buyers=60", "--stock=20", "--items=2", "--pauses=1");
@@ -92,7 +91,7 @@ class DemoShopTest {
     @EnumSource(MySqlFlavour.class)
     @Tag("nightly")
     @DisplayName("E1: with MySQL or MariaDB alone, both controls lose updates, and lock and guard lose none")
-    void withMySqlAlone(MySqlFlavour flavour) {
+    void rejectsStaleWritesWithLocksInMySql(MySqlFlavour flavour) {
         flavour.missingExecutable().ifPresent(DemoShopTest::skip);
         Console console = Console.run(
                 "--locks=" + flavour,
@@ -115,7 +114,7 @@ class DemoShopTest {
         assertThat(modes.get(2).get("sold").asLong()).isEqualTo(20);
     }
 
-    /** Skips a test where there is no etcd, and says so. */
+    /** Skips the test, with a message, if etcd is not installed. */
     static void assumeEtcd() {
         EtcdServer.missingExecutable().ifPresent(DemoShopTest::skip);
     }
@@ -127,8 +126,8 @@ class DemoShopTest {
 
     @Test
     @Tag("nightly")
-    @DisplayName("servers of the user's own are left as they were found")
-    void namedServersAreLeftClean() throws SQLException {
+    @DisplayName("the user's own servers keep no schema and no key of the demo")
+    void leavesNoDataOnTheUsersServers() throws SQLException {
         RedisServer redis = RedisServer.shared();
         PostgresServer postgres = PostgresServer.shared();
 

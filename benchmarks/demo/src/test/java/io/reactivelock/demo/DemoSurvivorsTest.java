@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
-@DisplayName("Whatever ends the demo, no process of it stays")
+@DisplayName("A killed demo leaves no process behind")
 @Tag("nightly")
 class DemoSurvivorsTest {
     private static final Pattern PORT = Pattern.compile("127\\.0\\.0\\.1:(\\d+)");
@@ -32,14 +32,14 @@ class DemoSurvivorsTest {
     }
 
     @Test
-    @DisplayName("SIGTERM, while a worker stands still")
-    void terminated() throws Exception {
+    @DisplayName("SIGTERM while a worker is paused")
+    void leavesNoProcessAfterSigterm() throws Exception {
         assertNothingSurvives(ProcessHandle::destroy);
     }
 
     @Test
-    @DisplayName("SIGKILL, while a worker stands still")
-    void killed() throws Exception {
+    @DisplayName("SIGKILL while a worker is paused")
+    void leavesNoProcessAfterSigkill() throws Exception {
         assertNothingSurvives(ProcessHandle::destroyForcibly);
     }
 
@@ -54,7 +54,7 @@ class DemoSurvivorsTest {
                 .redirectErrorStream(true)
                 .start();
         try {
-            List<Integer> ports = portsOnceAWorkerStandsStill(demo);
+            List<Integer> ports = portsOnceAWorkerIsPaused(demo);
             List<ProcessHandle> family = demo.descendants().toList();
             assertThat(family).filteredOn(DemoSurvivorsTest::isWorker).hasSize(3);
             assertThat(ports).hasSize(2).allMatch(DemoSurvivorsTest::answers);
@@ -79,12 +79,12 @@ class DemoSurvivorsTest {
         }
     }
 
-    private static List<Integer> portsOnceAWorkerStandsStill(Process demo) throws IOException {
-        StringBuilder said = new StringBuilder();
+    private static List<Integer> portsOnceAWorkerIsPaused(Process demo) throws IOException {
+        StringBuilder output = new StringBuilder();
         List<Integer> ports = List.of();
         BufferedReader lines = demo.inputReader(StandardCharsets.UTF_8);
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-            said.append(line).append('\n');
+            output.append(line).append('\n');
             if (line.startsWith("Servers: ")) {
                 ports = PORT.matcher(line)
                         .results()
@@ -95,13 +95,13 @@ class DemoSurvivorsTest {
                 return ports;
             }
         }
-        throw new AssertionError("the demo ended without a pause: " + said);
+        throw new AssertionError("the demo ended without a pause: " + output);
     }
 
     private static boolean answers(int port) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return socket.isConnected();
-        } catch (IOException nobodyThere) {
+        } catch (IOException refused) {
             return false;
         }
     }

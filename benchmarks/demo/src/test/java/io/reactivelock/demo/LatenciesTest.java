@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class LatenciesTest {
     @Test
-    void percentilesAreThoseOfAllProcessesTogether() {
+    void mergesThePercentilesOfAllProcesses() {
         Latencies quick = new Latencies();
         Latencies slow = new Latencies();
         for (int i = 0; i < 90; i++) {
@@ -18,18 +18,18 @@ class LatenciesTest {
             slow.recordNanos(500_000_000);
         }
 
-        Latencies all = Latencies.merge(List.of(travelled(quick), travelled(slow)));
+        Latencies all = Latencies.merge(List.of(viaJson(quick), viaJson(slow)));
 
         assertThat(all.millisAt(50)).isCloseTo(1.0, Percentage.withPercentage(1));
         assertThat(all.millisAt(99)).isCloseTo(500.0, Percentage.withPercentage(1));
     }
 
     @Test
-    void nothingHasNoPercentile() {
-        assertThat(travelled(new Latencies()).millisAt(50)).isNull();
+    void anEmptyHistogramHasNoPercentile() {
+        assertThat(viaJson(new Latencies()).millisAt(50)).isNull();
     }
 
-    private static Latencies travelled(Latencies latencies) {
+    private static Latencies viaJson(Latencies latencies) {
         return JsonLines.read(JsonLines.line(latencies), Latencies.class);
     }
 }

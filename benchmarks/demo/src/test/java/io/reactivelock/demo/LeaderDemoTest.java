@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 @Tag("nightly")
 class LeaderDemoTest {
     @Test
-    @DisplayName("I2: after the leader was killed another one leads, under a token of its own")
-    void takesOver() {
+    @DisplayName("I2: after the leader is killed, another process leads with a new token")
+    void anotherProcessLeadsAfterTheLeaderIsKilled() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         PrintStream console = new PrintStream(out, true, StandardCharsets.UTF_8);
         int exitCode = LeaderDemo.run(console, console, "--kills=1", "--processes=2", "--lease=500");

@@ -20,13 +20,13 @@ class LockStoreTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LEASE = Duration.ofSeconds(20);
 
-    /** A worker gets the address as one text. {@link DemoShopTest} covers the locks that are beside the stock. */
+    /** A worker gets the store's address as one string. {@link DemoShopTest} covers the locks in the stock database. */
     @ParameterizedTest
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
             names = {"POSTGRES", "MYSQL", "MARIADB"})
     @DisplayName("a worker takes its locks from each store")
-    void aWorkerTakesItsLocks(LockStore store) {
+    void aWorkerAcquiresALockInEachStore(LockStore store) {
         if (store == LockStore.ETCD) {
             DemoShopTest.assumeEtcd();
         }

@@ -22,7 +22,7 @@ class RevokeDemoTest {
     @Test
     @Tag("nightly")
     @DisplayName("shows that a paused holder cannot write after the page has freed its lock")
-    void rejectsTheWrite() {
+    void rejectsTheWriteOfARevokedHolder() {
         int exitCode = run("--auto");
 
         assertThat(out.toString(StandardCharsets.UTF_8))
@@ -34,7 +34,7 @@ class RevokeDemoTest {
 
     @Test
     @DisplayName("refuses an unknown option in one line")
-    void unknownOption() {
+    void rejectsAnUnknownOption() {
         assertThat(run("--now")).isEqualTo(2);
         assertThat(out.toString(StandardCharsets.UTF_8))
                 .startsWith("demo: Unknown option")

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** G1: the whole way from acquire to write, over both drivers and a pool, from the first call on. */
+/** G1: no step from acquire to write blocks, with both drivers and a pool, even in the first call. */
 @Tag("nightly")
 class ShopBlockingTest implements BlockingCanary {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -26,7 +26,7 @@ class ShopBlockingTest implements BlockingCanary {
     @ParameterizedTest
     @EnumSource
     @DisplayName("G1: no sale blocks")
-    void nothingBlocks(DemoMode mode) {
+    void noSaleBlocks(DemoMode mode) {
         String schema = "blocking_" + mode.id();
         ShopDatabase shop =
                 new ShopDatabase(DemoDatabase.open(PostgresServer.shared().r2dbcUrl(), schema), schema);

@@ -4,14 +4,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * How large the checked model is. Within its bounds each state is visited.
+ * The size of the checked model. TLC visits every state within these bounds.
  *
- * @param clients how many holders
+ * @param clients the number of holders
  * @param tokens the highest token that is granted
  * @param regressions how often the lock service loses data
  */
 record Bounds(int clients, int tokens, int regressions) {
-    /** The lines of a TLC configuration that set these bounds. */
+    /** Returns the lines of a TLC configuration that set these bounds. */
     String configuration() {
         String names = IntStream.rangeClosed(1, clients).mapToObj(i -> "c" + i).collect(Collectors.joining(", "));
         return """

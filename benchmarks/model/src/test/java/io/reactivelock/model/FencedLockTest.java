@@ -13,7 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks FencedLock.tla: as built no rule is broken, and with each mistake the rule that is there to prevent it. */
+/**
+ * Checks FencedLock.tla. The protocol as built breaks no rule, and each mistake breaks the rules that should catch it.
+ */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("long")
 class FencedLockTest {
@@ -32,14 +34,14 @@ class FencedLockTest {
 
     @ParameterizedTest(name = "{0}: no rule is broken")
     @MethodSource("bounds")
-    void asBuilt(Bounds bounds) throws Exception {
+    void theProtocolAsBuiltBreaksNoRule(Bounds bounds) throws Exception {
         Tlc.Report report = check(AS_BUILT, bounds, List.of(ModelRule.values()));
 
         assertThat(report.output()).contains("Model checking completed. No error has been found.");
-        assertThat(report.left()).as("states that were not looked at").isZero();
+        assertThat(report.left()).as("unvisited states").isZero();
     }
 
-    /** A model that does nothing keeps every rule. */
+    /** A model that takes no step would keep every rule. */
     @Test
     @Tag("nightly")
     void everyStepIsTaken() throws Exception {
@@ -55,7 +57,9 @@ class FencedLockTest {
     void aMistakeBreaksItsRule(Mistake mistake, ModelRule rule) throws Exception {
         Tlc.Report report = check(mistake.name(), mistake.bounds(), List.of(rule));
 
-        assertThat(report.broken()).as(mistake.what + "\n" + report.output()).contains(rule.name());
+        assertThat(report.broken())
+                .as(mistake.description + "\n" + report.output())
+                .contains(rule.name());
     }
 
     private static Tlc.Report check(String variant, Bounds bounds, List<ModelRule> rules, String... options)

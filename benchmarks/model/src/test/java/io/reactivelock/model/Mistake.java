@@ -2,7 +2,7 @@ package io.reactivelock.model;
 
 import java.util.List;
 
-/** One step of the protocol done wrong, by its name in FencedLock.tla, and the rules that this breaks. */
+/** A faulty variant of one step of the protocol, by its name in FencedLock.tla, and the rules that it breaks. */
 enum Mistake {
     noGuard("the storage asks for no token", ModelRule.NoLostUpdate, ModelRule.CommittedStays),
     checkThenWrite("the check and the write are two transactions", ModelRule.NoStaleWrite, ModelRule.NoLostUpdate),
@@ -18,29 +18,29 @@ enum Mistake {
     advanceOfLower("the advance does not compare", ModelRule.FenceRises),
     noOperationId("a commit of unknown outcome is repeated without an id", ModelRule.AppliedOnce),
     tokenOutsideGrant("the token is counted before the grant, in a step of its own", ModelRule.TokensRise),
-    replayTakesToken("a request that comes again gets another token", ModelRule.ReplayKeepsToken),
-    releaseOfAny("a release frees the lock of whoever has it", ModelRule.ReleaseFreesOwn),
-    renewalCreates("a renewal sets the lock where there is none", ModelRule.RenewalCreatesNothing),
-    lateGrantTaken("a grant counts that came after the cancel", ModelRule.EndedStaysEnded),
+    replayTakesToken("a repeated request gets another token", ModelRule.ReplayKeepsToken),
+    releaseOfAny("a release frees the lock of any holder", ModelRule.ReleaseFreesOwn),
+    renewalCreates("a renewal creates a missing lock", ModelRule.RenewalCreatesNothing),
+    lateGrantTaken("a client accepts a grant after its cancel", ModelRule.EndedStaysEnded),
     grantWithoutExpiry("the time to live is set by the first renewal", ModelRule.OrphansExpire);
 
-    final String what;
+    final String description;
     private final int regressions;
 
     @SuppressWarnings("ImmutableEnumChecker") // made by List.of
     final List<ModelRule> broken;
 
-    Mistake(String what, ModelRule... broken) {
-        this(what, 0, broken);
+    Mistake(String description, ModelRule... broken) {
+        this(description, 0, broken);
     }
 
-    Mistake(String what, int regressions, ModelRule... broken) {
-        this.what = what;
+    Mistake(String description, int regressions, ModelRule... broken) {
+        this.description = description;
         this.regressions = regressions;
         this.broken = List.of(broken);
     }
 
-    /** The smallest model in which it breaks them. */
+    /** Returns the smallest model in which the mistake breaks its rules. */
     Bounds bounds() {
         return new Bounds(2, 2, regressions);
     }

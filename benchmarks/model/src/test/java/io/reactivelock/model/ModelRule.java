@@ -30,7 +30,7 @@ enum ModelRule {
         this.kind = kind;
     }
 
-    /** The lines of a TLC configuration that ask for these rules. */
+    /** Returns the lines of a TLC configuration that check these rules. */
     static String configuration(List<ModelRule> rules) {
         return rules.stream().map(rule -> rule.kind + " " + rule).collect(Collectors.joining("\n", "", "\n"));
     }

@@ -13,7 +13,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One run of TLC over a module, in a JVM of its own, for TLC keeps its state in static fields. */
+/** One run of TLC over a module. Each run needs a separate JVM, because TLC keeps its state in static fields. */
 final class Tlc {
     private static final Pattern END =
             Pattern.compile("(\\d+) states generated, (\\d+) distinct states found, (\\d+) states left on queue\\.");
@@ -22,22 +22,22 @@ final class Tlc {
     private static final Pattern IDLE_ACTION =
             Pattern.compile("<(\\w+) line \\d+, col \\d+ to line \\d+, col \\d+ of module \\w+>: \\d+:0\\R");
 
-    /** Whether to look for as long as it takes ({@code -Dmodel.long=true}), or within a build. */
+    /** Whether to use the large bounds ({@code -Dmodel.long=true}) instead of the bounds that fit into a build. */
     static final boolean LONG = Boolean.getBoolean("model.long");
 
     private Tlc() {}
 
     /**
-     * What a run found.
+     * The result of a run.
      *
-     * @param generated states, some of them several times
-     * @param distinct states
-     * @param left states whose successors were not looked at
-     * @param depth the longest of the shortest ways to a state
+     * @param generated the number of generated states, with repeats
+     * @param distinct the number of distinct states
+     * @param left the number of states with unvisited successors
+     * @param depth the longest of the shortest paths to a state
      * @param broken the rule that does not hold, if any
-     * @param idleActions those that were never taken, where they were counted
-     * @param time how long it took
-     * @param output all that TLC said, with the steps that lead to the broken rule
+     * @param idleActions the actions that were never taken, if coverage was on
+     * @param time the duration of the run
+     * @param output the output of TLC, with the steps that lead to the broken rule
      */
     record Report(
             long generated,
@@ -56,12 +56,12 @@ final class Tlc {
     }
 
     /**
-     * Checks the rules until one is broken, or all states are known.
+     * Checks the rules until one is broken, or all states are visited.
      *
-     * @param name of the directory below target/tlc, which keeps the configuration and the output
+     * @param name the directory below target/tlc that keeps the configuration and the output
      * @param module the name of the specification
-     * @param configuration its constants, and the rules
-     * @param options more options of TLC
+     * @param configuration the constants and the rules
+     * @param options further options of TLC
      */
     static Report check(String name, String module, String configuration, String... options)
             throws IOException, InterruptedException {
@@ -90,10 +90,10 @@ final class Tlc {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
-                // most runs are over before the better compiler has paid off
+                // most runs end before the optimising compiler pays off
                 "-XX:TieredStopAtLevel=" + (LONG ? 4 : 1),
                 "-Xmx1g",
-                // where TLC unpacks its modules; two runs in one directory read each other's halves
+                // TLC unpacks its modules here; runs that share a directory read each other's partial files
                 "-Djava.io.tmpdir=.",
                 "-cp",
                 System.getProperty("java.class.path"),
@@ -109,7 +109,7 @@ final class Tlc {
 
     private static Report report(String output, Duration time) {
         MatchResult end =
-                last(END, output).orElseThrow(() -> new IllegalStateException("TLC came to no end:\n" + output));
+                last(END, output).orElseThrow(() -> new IllegalStateException("TLC did not finish:\n" + output));
         MatchResult depth = last(DEPTH, output).orElseThrow();
         Set<String> idle = new TreeSet<>();
         Matcher idleAction = IDLE_ACTION.matcher(output);

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks WatchedRecord.tla: as built no rule is broken, and with each mistake the one that is there to prevent it. */
+/**
+ * Checks WatchedRecord.tla. The protocol as built breaks no rule, and each mistake breaks the rule that should catch
+ * it.
+ */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("nightly")
 class WatchedRecordTest {
@@ -18,11 +21,11 @@ class WatchedRecordTest {
             "INVARIANTS OneHolder BelieverIsRecorded ReleasedStaysReleased OneHolderOfToken\n";
 
     @Test
-    void asBuilt() throws Exception {
+    void theProtocolAsBuiltBreaksNoRule() throws Exception {
         Tlc.Report report = check("asBuilt", Tlc.LONG ? 3 : 2, ALL);
 
         assertThat(report.output()).contains("Model checking completed. No error has been found.");
-        assertThat(report.left()).as("states that were not looked at").isZero();
+        assertThat(report.left()).as("unvisited states").isZero();
     }
 
     @ParameterizedTest(name = "{0} breaks {1}")

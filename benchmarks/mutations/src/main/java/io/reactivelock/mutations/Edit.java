@@ -6,12 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One hunk of a unified patch. It is found by its text alone, which has to be in the file once: line numbers drift, text that has
- * changed needs a new look.
+ * One hunk of a unified patch. It is found by its text, which must occur once in the file. Line numbers would drift,
+ * and a patch for changed text needs a review.
  *
- * @param file from the root of the project
- * @param before the lines that it replaces
- * @param after the lines that take their place
+ * @param file the path from the root of the project
+ * @param before the lines that the hunk replaces
+ * @param after the lines that replace them
  */
 record Edit(String file, String before, String after) {
     private static final Pattern FILE = Pattern.compile("\\+\\+\\+ b/(\\S+)");

@@ -9,11 +9,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A test method; all of its name where it has parameters.
+ * The test method that must fail with a bug. A parameterized method runs with all its arguments.
  *
  * @param module the directory of its module, from the root of the project
- * @param type the class, as the JVM names it
- * @param method its name
+ * @param type the binary name of its class
+ * @param method the name of the method
  */
 record KillingTest(String module, String type, String method) {
     private static final Pattern FORM = Pattern.compile("(\\S+) ([\\w.$]+)#(\\w+)");
@@ -31,7 +31,7 @@ record KillingTest(String module, String type, String method) {
         return new KillingTest(matcher.group(1), matcher.group(2), matcher.group(3));
     }
 
-    /** As people write it. */
+    /** Returns {@code Class#method}, without the package. */
     String shortName() {
         return shortType() + '#' + method;
     }
@@ -40,7 +40,7 @@ record KillingTest(String module, String type, String method) {
         return type.substring(type.lastIndexOf('.') + 1);
     }
 
-    /** Whether there is such a class in its module, and such a method there or in what it may inherit from. */
+    /** Returns whether the module has the class, and whether the module or a shared contract has the method. */
     boolean exists(Path root) throws IOException {
         Path tests = root.resolve(module).resolve("src/test");
         String file = type.replaceFirst("\\$.*", "").replace('.', '/') + ".java";

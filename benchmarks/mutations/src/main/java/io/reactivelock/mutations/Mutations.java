@@ -16,13 +16,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 
-/** Seeds the bugs and says which were killed. */
+/** Seeds the bugs, and reports which of them the tests killed. */
 final class Mutations {
     private static final PrintStream OUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
 
     private Mutations() {}
 
-    /** Arguments: the root of the project, and beginnings of the ids of bugs; without these, all. Or --table, to run none. */
+    /**
+     * Arguments: the root of the project, and prefixes of bug ids. Without a prefix, all bugs run. With --table, none
+     * runs.
+     */
     public static void main(String[] args) throws IOException, InterruptedException, ExecutionException {
         Path root = Path.of(args[0]).toAbsolutePath();
         List<String> wanted = List.of(args).subList(1, args.length);
@@ -32,7 +35,7 @@ final class Mutations {
             return;
         }
         List<SeededBug> bugs = all.stream()
-                .filter(bug -> wanted.isEmpty() || wanted.stream().anyMatch(bug::isMeantBy))
+                .filter(bug -> wanted.isEmpty() || wanted.stream().anyMatch(bug::hasPrefix))
                 .toList();
         if (bugs.isEmpty()) {
             OUT.println("mutations: there is no bug whose id begins with one of " + wanted);

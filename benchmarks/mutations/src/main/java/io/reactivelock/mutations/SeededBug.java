@@ -14,13 +14,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A bug, and the test that has to notice it.
+ * A bug, and the test that must notice it.
  *
- * @param id the first rule that it breaks, and what is wrong
- * @param rules the rules that it breaks
- * @param bug what is wrong, in words
- * @param test the test
- * @param edits how the bug gets into the code
+ * @param id the first rule that the bug breaks, and a short description
+ * @param rules the rules that the bug breaks
+ * @param bug the description of the bug
+ * @param test the test that must fail
+ * @param edits the changes that put the bug into the code
  */
 record SeededBug(String id, List<String> rules, String bug, KillingTest test, List<Edit> edits) {
     static final String DIRECTORY = "benchmarks/mutations/bugs";
@@ -65,19 +65,19 @@ record SeededBug(String id, List<String> rules, String bug, KillingTest test, Li
                 Edit.parse(text.substring(patch).lines().toList()));
     }
 
-    /** Rules by letter, then by number. */
+    /** Returns a key that sorts rules by letter, then by number. */
     private String sortKey() {
         int dash = id.indexOf('-');
         return id.charAt(0) + String.format("%03d", Integer.parseInt(id.substring(1, dash))) + id.substring(dash);
     }
 
-    /** Whether the id begins so: with A, with A1 but not with A10, or with more of it. */
-    boolean isMeantBy(String beginning) {
-        Pattern whole = Pattern.compile(Pattern.quote(beginning) + "(?!(?<=\\d)\\d).*");
+    /** Returns whether the id starts with the prefix. The prefix A1 does not match A10. */
+    boolean hasPrefix(String prefix) {
+        Pattern whole = Pattern.compile(Pattern.quote(prefix) + "(?!(?<=\\d)\\d).*");
         return whole.matcher(id).matches();
     }
 
-    /** The text of each file that it changes, with the bug in it. */
+    /** Returns the text of each changed file, with the bug in it. */
     Map<String, String> applyIn(Path root) throws IOException {
         Map<String, String> changed = new LinkedHashMap<>();
         for (Edit edit : edits) {

@@ -15,7 +15,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** Runs test methods, in a JVM of their own that has the bug on its class path. */
+/** Runs test methods in a separate JVM, which has the bug on its class path. */
 final class TestLauncher {
     static final int GREEN = 0;
     static final int RED = 10;
@@ -41,7 +41,7 @@ final class TestLauncher {
                 .forEach(failure -> out.println("FAILED "
                         + failure.getTestIdentifier().getLegacyReportingName() + ": "
                         + failure.getException().toString().replace('\n', ' ')));
-        // a thread that a bug left behind must not keep this JVM
+        // A thread that a bug left behind must not keep this JVM alive.
         System.exit(code(summary));
     }
 

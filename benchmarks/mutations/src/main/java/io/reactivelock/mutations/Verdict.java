@@ -1,13 +1,13 @@
 package io.reactivelock.mutations;
 
 /**
- * What became of one bug.
+ * The result of testing one bug.
  *
- * @param outcome in a word
- * @param detail the failure that the test ended in, or why there is no other outcome
+ * @param outcome whether the test killed the bug
+ * @param detail the test's failure, or the reason why the bug was not judged
  */
 record Verdict(Outcome outcome, String detail) {
-    /** All that can become of a bug. */
+    /** The possible results for a bug. */
     enum Outcome {
         /** The test failed, or did not end, though without the bug it passes. */
         KILLED,
@@ -17,7 +17,7 @@ record Verdict(Outcome outcome, String detail) {
         NOT_JUDGED
     }
 
-    /** The first line of the detail, cut to what a line of a terminal holds. */
+    /** Returns the first line of the detail, cut to 200 characters. */
     String summary() {
         String line = detail.lines().findFirst().orElse("");
         return line.length() > 200 ? line.substring(0, 200) : line;

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Reads how long tests wait for what takes a moment: a busy machine may need a minute for it. */
+/** Checks the timeouts of tests. On a busy machine, even a short step can take a minute. */
 @DisplayName("The tests' patience")
 class PatienceTest {
     private static final Pattern IN_TESTS = Pattern.compile("src/test|reactive-lock/(testkit|test-servers)");
@@ -22,7 +22,7 @@ class PatienceTest {
 
     @Test
     @DisplayName("is counted in minutes")
-    void isCountedInMinutes() throws IOException {
+    void testsWaitForMinutes() throws IOException {
         Path root = SourceFiles.root();
         List<String> hasty = new ArrayList<>();
         for (Path source : SourceFiles.below(root)) {
@@ -35,8 +35,8 @@ class PatienceTest {
     }
 
     @Test
-    @DisplayName("would be seen to be short")
-    void isSeenToBeShort() {
+    @DisplayName("control: a timeout in seconds is detected")
+    void detectsATimeoutInSeconds() {
         String wait = ".verify(" + "Duration.ofSeconds(20));";
 
         assertThat(hasty("step" + wait + "\nflux.blockLast(Duration.ofMinutes(2));"))

@@ -12,7 +12,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The list keeps up with the code: what is on it can be run. That each bug is killed is for the run to say. */
+/**
+ * Checks that every seeded bug can still be run on the current code. Only the run itself shows that the bug is killed.
+ */
 @DisplayName("The seeded bugs")
 class SeededBugsTest {
     private static Path root;
@@ -25,8 +27,8 @@ class SeededBugsTest {
     }
 
     @Test
-    @DisplayName("apply to the code as it is, and change it")
-    void apply() throws IOException {
+    @DisplayName("apply to the current code, and change it")
+    void applyToTheCurrentCode() throws IOException {
         for (SeededBug bug : bugs) {
             for (Map.Entry<String, String> file : bug.applyIn(root).entrySet()) {
                 assertThat(file.getValue()).as(bug.id()).isNotEqualTo(Files.readString(root.resolve(file.getKey())));
@@ -36,7 +38,7 @@ class SeededBugsTest {
 
     @Test
     @DisplayName("name tests that exist")
-    void nameTests() throws IOException {
+    void nameExistingTests() throws IOException {
         for (SeededBug bug : bugs) {
             assertThat(bug.test().exists(root)).as(bug.id() + ": " + bug.test()).isTrue();
         }

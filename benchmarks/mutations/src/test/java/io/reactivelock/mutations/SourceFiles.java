@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 final class SourceFiles {
     static final String SUFFIX = ".java";
 
-    /** The last two have programs of users, each of which is compiled alone. */
+    /** The last two folders have example programs, each of which is compiled alone. */
     private static final Set<String> NOT_WALKED = Set.of("target", ".git", "programs", "preambles");
 
     private SourceFiles() {}
@@ -25,12 +25,12 @@ final class SourceFiles {
         return Path.of("../..").toRealPath();
     }
 
-    /** {@return their paths, relative to that folder} */
+    /** {@return the paths of the Java files, relative to the root} */
     static List<Path> below(Path root) throws IOException {
         return below(root, SUFFIX);
     }
 
-    /** {@return the paths of the files whose names have one of the endings, relative to that folder} */
+    /** {@return the paths of the files with one of the endings, relative to the root} */
     static List<Path> below(Path root, String... endings) throws IOException {
         List<Path> sources = new ArrayList<>();
         Files.walkFileTree(root, new SimpleFileVisitor<>() {

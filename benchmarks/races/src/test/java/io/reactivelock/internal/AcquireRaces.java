@@ -9,7 +9,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.L_Result;
 
-/** A grant meets what else can end an acquire. In each interleaving one of them wins, and the others know. */
+/** Races of a grant with the other events that can end an acquire. In each interleaving, exactly one event wins. */
 public final class AcquireRaces {
     private static final String FREE = "caller waits, lock free";
     private static final String HELD = "caller has it, lock held";
@@ -19,13 +19,13 @@ public final class AcquireRaces {
 
     private AcquireRaces() {}
 
-    /** One caller, whose attempt is on its way. */
+    /** One caller with an attempt in flight. */
     @State
-    public static class Asked {
+    public static class PendingAcquire {
         private final RaceScene client = new RaceScene();
         private final RaceScene.Caller caller = client.caller();
 
-        public Asked() {
+        public PendingAcquire() {
             caller.acquire();
         }
 
@@ -51,45 +51,45 @@ public final class AcquireRaces {
     }
 
     @JCStressTest
-    @Outcome(id = FREE, expect = ACCEPTABLE, desc = "The cancel came first, and the grant was given back. // A3")
+    @Outcome(id = FREE, expect = ACCEPTABLE, desc = "The cancel came first, and the grant was released. // A3")
     @Outcome(
             id = HELD,
             expect = ACCEPTABLE,
-            desc = "The lease was on its way to the caller, whose it is from there on. // G2")
+            desc = "The lease was already on its way to the caller, which now owns it. // G2")
     public static class GrantMeetsCancel {
         @Actor
-        public void grant(Asked asked) {
-            asked.grant();
+        public void grant(PendingAcquire pending) {
+            pending.grant();
         }
 
         @Actor
-        public void cancel(Asked asked) {
-            asked.cancel();
+        public void cancel(PendingAcquire pending) {
+            pending.cancel();
         }
 
         @Arbiter
-        public void outcome(Asked asked, L_Result result) {
-            result.r1 = asked.outcome();
+        public void outcome(PendingAcquire pending, L_Result result) {
+            result.r1 = pending.outcome();
         }
     }
 
     @JCStressTest
     @Outcome(id = HELD, expect = ACCEPTABLE, desc = "The grant came in time.")
-    @Outcome(id = TOO_LATE, expect = ACCEPTABLE, desc = "The deadline came first, and the grant was given back. // A1")
+    @Outcome(id = TOO_LATE, expect = ACCEPTABLE, desc = "The deadline came first, and the grant was released. // A1")
     public static class GrantMeetsDeadline {
         @Actor
-        public void grant(Asked asked) {
-            asked.grant();
+        public void grant(PendingAcquire pending) {
+            pending.grant();
         }
 
         @Actor
-        public void deadline(Asked asked) {
-            asked.deadline();
+        public void deadline(PendingAcquire pending) {
+            pending.deadline();
         }
 
         @Arbiter
-        public void outcome(Asked asked, L_Result result) {
-            result.r1 = asked.outcome();
+        public void outcome(PendingAcquire pending, L_Result result) {
+            result.r1 = pending.outcome();
         }
     }
 
@@ -98,21 +98,21 @@ public final class AcquireRaces {
             id = GIVEN_BACK,
             expect = ACCEPTABLE,
             desc = "The acquire had completed; no lease outlives its client. // C7")
-    @Outcome(id = DISPOSED, expect = ACCEPTABLE, desc = "The dispose came first, and the grant was given back.")
+    @Outcome(id = DISPOSED, expect = ACCEPTABLE, desc = "The close came first, and the grant was released.")
     public static class GrantMeetsDispose {
         @Actor
-        public void grant(Asked asked) {
-            asked.grant();
+        public void grant(PendingAcquire pending) {
+            pending.grant();
         }
 
         @Actor
-        public void dispose(Asked asked) {
-            asked.dispose();
+        public void dispose(PendingAcquire pending) {
+            pending.dispose();
         }
 
         @Arbiter
-        public void outcome(Asked asked, L_Result result) {
-            result.r1 = asked.outcome();
+        public void outcome(PendingAcquire pending, L_Result result) {
+            result.r1 = pending.outcome();
         }
     }
 
@@ -122,43 +122,43 @@ public final class AcquireRaces {
     @Outcome(
             id = FREE,
             expect = ACCEPTABLE,
-            desc = "The grant won, but the cancel came before the lease: it was given back.")
+            desc = "The grant won, but the cancel came before the lease, which was released.")
     public static class GrantMeetsDeadlineAndCancel {
         @Actor
-        public void grant(Asked asked) {
-            asked.grant();
+        public void grant(PendingAcquire pending) {
+            pending.grant();
         }
 
         @Actor
-        public void deadlineAndCancel(Asked asked) {
-            asked.deadline();
-            asked.cancel();
+        public void deadlineAndCancel(PendingAcquire pending) {
+            pending.deadline();
+            pending.cancel();
         }
 
         @Arbiter
-        public void outcome(Asked asked, L_Result result) {
-            result.r1 = asked.outcome();
+        public void outcome(PendingAcquire pending, L_Result result) {
+            result.r1 = pending.outcome();
         }
     }
 
     @JCStressTest
-    @Outcome(id = FREE, expect = ACCEPTABLE, desc = "The cancel came first: the caller hears nothing more.")
+    @Outcome(id = FREE, expect = ACCEPTABLE, desc = "The cancel came first, so the caller gets no further signal.")
     @Outcome(id = TOO_LATE, expect = ACCEPTABLE, desc = "The deadline came first.")
     public static class CancelMeetsDeadline {
         @Actor
-        public void cancel(Asked asked) {
-            asked.cancel();
+        public void cancel(PendingAcquire pending) {
+            pending.cancel();
         }
 
         @Actor
-        public void deadline(Asked asked) {
-            asked.deadline();
+        public void deadline(PendingAcquire pending) {
+            pending.deadline();
         }
 
         @Arbiter
-        public void outcome(Asked asked, L_Result result) {
-            asked.grant(); // what is on its way when nobody waits for it any more
-            result.r1 = asked.outcome();
+        public void outcome(PendingAcquire pending, L_Result result) {
+            pending.grant(); // the grant arrives after the caller has stopped waiting
+            result.r1 = pending.outcome();
         }
     }
 }

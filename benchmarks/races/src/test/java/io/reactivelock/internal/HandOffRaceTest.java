@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What a race found, without the race. */
+/** Reproduces without threads a bug that a race found. */
 class HandOffRaceTest {
     @Test
-    @DisplayName("F10: the news that the lock was taken comes in the middle of a release: the next does not get it")
-    void lossInTheMiddleOfARelease() {
-        HandOffRaces.Scene scene = new HandOffRaces.OneWaits();
-        scene.first.lease().lost().subscribe(loss -> {}, e -> {}, scene::taken);
+    @DisplayName("F10: a lock that is lost in the middle of a release is not handed to the next waiter")
+    void aLossDuringAReleasePreventsTheHandOff() {
+        HandOffRaces.Scene scene = new HandOffRaces.OneWaiter();
+        scene.first.lease().lost().subscribe(loss -> {}, e -> {}, scene::loseLock);
 
         scene.release();
 

@@ -10,7 +10,9 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.L_Result;
 
-/** A release that may hand the lock on inside its client meets what else can happen there. // F10 */
+/**
+ * Races of a release, which may hand the lock to a waiter of the same client, with other events of that client (F10).
+ */
 public final class HandOffRaces {
     private static final String HANDED_ON = "second has it, third waits, lock held";
     private static final String ASKED_FOR = "second waits, third waits, lock free and asked for";
@@ -20,7 +22,7 @@ public final class HandOffRaces {
 
     private HandOffRaces() {}
 
-    /** The first caller has the lock, with three tokens; two others may want it. */
+    /** The first caller holds the lock, with three tokens. Two other callers may wait for it. */
     static class Scene {
         final RaceScene client = new RaceScene();
         final RaceScene.Caller first = client.caller();
@@ -40,14 +42,14 @@ public final class HandOffRaces {
             first.lease().release().subscribe();
         }
 
-        /** A renewal is answered: another has the lock. */
-        void taken() {
+        /** A renewal reports that another client holds the lock. */
+        void loseLock() {
             client.take();
             lock.onTaken(first.lease().backendHolder());
         }
 
-        /** Until the first lease is over; one that began now would not be. */
-        void timePasses() {
+        /** Moves the clock to the end of the first lease. A lease that began at the release would still be valid. */
+        void expireLease() {
             client.now.set(RaceScene.REQUEST.leaseTime().toNanos());
             first.lease().isValid();
         }
@@ -57,46 +59,46 @@ public final class HandOffRaces {
         }
     }
 
-    /** Nobody else wants it yet. */
+    /** The lock has no waiter yet. */
     @State
-    public static class NobodyWaits extends Scene {
-        public NobodyWaits() {
+    public static class NoWaiter extends Scene {
+        public NoWaiter() {
             super(0);
         }
     }
 
-    /** The second waits. */
+    /** The second caller waits. */
     @State
-    public static class OneWaits extends Scene {
-        public OneWaits() {
+    public static class OneWaiter extends Scene {
+        public OneWaiter() {
             super(1);
         }
     }
 
-    /** The second waits, and the third behind it. */
+    /** The second caller waits, and the third caller behind it. */
     @State
-    public static class TwoWait extends Scene {
-        public TwoWait() {
+    public static class TwoWaiters extends Scene {
+        public TwoWaiters() {
             super(2);
         }
     }
 
     @JCStressTest
-    @Outcome(id = HANDED_ON, expect = ACCEPTABLE, desc = "It asked in time, and gets the lock handed on.")
-    @Outcome(id = ASKED_FOR, expect = ACCEPTABLE, desc = "It came too late, and asks the backend for the free lock.")
+    @Outcome(id = HANDED_ON, expect = ACCEPTABLE, desc = "The second caller asked in time, and gets the hand-off.")
+    @Outcome(id = ASKED_FOR, expect = ACCEPTABLE, desc = "The second caller came too late, and asks the backend.")
     public static class ReleaseMeetsAcquire {
         @Actor
-        public void release(NobodyWaits scene) {
+        public void release(NoWaiter scene) {
             scene.release();
         }
 
         @Actor
-        public void secondAsks(NobodyWaits scene) {
+        public void secondAsks(NoWaiter scene) {
             scene.second.acquire();
         }
 
         @Arbiter
-        public void outcome(NobodyWaits scene, L_Result result) {
+        public void outcome(NoWaiter scene, L_Result result) {
             result.r1 = scene.outcome();
         }
     }
@@ -105,65 +107,65 @@ public final class HandOffRaces {
     @Outcome(
             id = TO_THE_THIRD,
             expect = ACCEPTABLE,
-            desc = "The next has cancelled: the one behind it gets the lock. // F5")
-    @Outcome(id = HANDED_ON, expect = ACCEPTABLE, desc = "The next has the lock: its cancel came too late.")
+            desc = "The second caller has cancelled, so the third gets the lock. // F5")
+    @Outcome(id = HANDED_ON, expect = ACCEPTABLE, desc = "The second caller has the lock; its cancel came too late.")
     @Outcome(
             id = PASSED_ON,
             expect = ACCEPTABLE,
-            desc = "The cancel met the lease on its way: it goes on to the third.")
+            desc = "The cancel met the lease on its way, so the lock passes to the third caller.")
     public static class ReleaseMeetsCancel {
         @Actor
-        public void release(TwoWait scene) {
+        public void release(TwoWaiters scene) {
             scene.release();
         }
 
         @Actor
-        public void secondCancels(TwoWait scene) {
+        public void secondCancels(TwoWaiters scene) {
             scene.second.cancel();
         }
 
         @Arbiter
-        public void outcome(TwoWait scene, L_Result result) {
+        public void outcome(TwoWaiters scene, L_Result result) {
             result.r1 = scene.outcome();
         }
     }
 
     @JCStressTest
-    @Outcome(id = ENDED, expect = ACCEPTABLE, desc = "It was handed on, and lost with the lock.")
-    @Outcome(id = ASKED_FOR, expect = ACCEPTABLE, desc = "The news came first: nothing is handed on.")
+    @Outcome(id = ENDED, expect = ACCEPTABLE, desc = "The lease was handed off, and then lost with the lock.")
+    @Outcome(id = ASKED_FOR, expect = ACCEPTABLE, desc = "The loss came first, so there is no hand-off.")
     public static class ReleaseMeetsLoss {
         @Actor
-        public void release(OneWaits scene) {
+        public void release(OneWaiter scene) {
             scene.release();
         }
 
         @Actor
-        public void taken(OneWaits scene) {
-            scene.taken();
+        public void loseLock(OneWaiter scene) {
+            scene.loseLock();
         }
 
         @Arbiter
-        public void outcome(OneWaits scene, L_Result result) {
+        public void outcome(OneWaiter scene, L_Result result) {
             result.r1 = scene.outcome();
         }
     }
 
     @JCStressTest
-    @Outcome(id = ENDED, expect = ACCEPTABLE, desc = "It was handed on, and has ended, too. // B2")
-    @Outcome(id = ASKED_FOR, expect = ACCEPTABLE, desc = "Its time was over first: nothing is handed on.")
+    @Outcome(id = ENDED, expect = ACCEPTABLE, desc = "The lease was handed off, and has expired too. // B2")
+    @Outcome(id = ASKED_FOR, expect = ACCEPTABLE, desc = "The lease expired first, so there is no hand-off.")
     public static class ReleaseMeetsExpiry {
         @Actor
-        public void release(OneWaits scene) {
+        public void release(OneWaiter scene) {
             scene.release();
         }
 
         @Actor
-        public void timePasses(OneWaits scene) {
-            scene.timePasses();
+        public void expireLease(OneWaiter scene) {
+            scene.expireLease();
         }
 
         @Arbiter
-        public void outcome(OneWaits scene, L_Result result) {
+        public void outcome(OneWaiter scene, L_Result result) {
             result.r1 = scene.outcome();
         }
     }

@@ -25,7 +25,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** One client and its backend, without a thread of their own: what happens, happens in the actors of a race. */
+/** One client and its backend. They have no threads, so every step runs in an actor of the race. */
 final class RaceScene implements LockBackend {
     static final LockRequest REQUEST =
             LockRequest.of("a").leaseTime(Duration.ofSeconds(10)).waitTime(Duration.ofSeconds(5));
@@ -42,13 +42,13 @@ final class RaceScene implements LockBackend {
 
     final AtomicInteger releases = new AtomicInteger();
 
-    /** What was asked of a lock that is held, in order. */
+    /** The renewals and releases that reached the backend, in order. */
     final Queue<String> calls = new ConcurrentLinkedQueue<>();
 
-    /** Whether the backend has granted the lock, and it was not given back. */
+    /** Whether the backend has granted the lock, and has not released it. */
     private volatile boolean held;
 
-    /** One subscriber of an acquire, and what it got. */
+    /** One subscriber of an acquire, with its lease or error. */
     static final class Caller extends BaseSubscriber<Lease> {
         private final RaceScene scene;
         private volatile @Nullable Lease lease;
@@ -91,7 +91,7 @@ final class RaceScene implements LockBackend {
         return new Caller(this);
     }
 
-    /** The backend's answer to the one attempt on its way. */
+    /** Grants the only attempt in flight. */
     void grant(int tokens) {
         held = true;
         attempts.remove()
@@ -99,7 +99,7 @@ final class RaceScene implements LockBackend {
                 .orThrow();
     }
 
-    /** The one acquire that waits comes to its deadline. */
+    /** Fires the deadline of the only waiting acquire. */
     void deadline() {
         engine.runtime.timers.snapshot().stream()
                 .filter(AcquireSubscription.class::isInstance)
@@ -116,7 +116,7 @@ final class RaceScene implements LockBackend {
         held = false;
     }
 
-    /** What the backend knows of this client. */
+    /** Describes the backend's view of this client. */
     @Override
     public String toString() {
         return (held ? "held" : "free") + (attempts.isEmpty() ? "" : " and asked for");

@@ -9,7 +9,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.L_Result;
 
-/** A round of renewals meets the end of a lease that is due in it. // B5 */
+/** Races of a round of renewals with the end of a lease that is due in that round (B5). */
 public final class RenewalRaces {
     private static final String BEHIND = "renew, then release";
     private static final String ALONE = "release";
@@ -36,8 +36,8 @@ public final class RenewalRaces {
             caller.lease().release().subscribe();
         }
 
-        /** Until the lease is over, which somebody notices. */
-        void timePasses() {
+        /** Moves the clock to the end of the lease, and lets the caller notice the expiry. */
+        void expireLease() {
             client.now.set(RaceScene.REQUEST.leaseTime().toNanos());
             caller.lease().isValid();
         }
@@ -48,7 +48,7 @@ public final class RenewalRaces {
     }
 
     @JCStressTest
-    @Outcome(id = BEHIND, expect = ACCEPTABLE, desc = "The round had begun: the release goes behind the renewal.")
+    @Outcome(id = BEHIND, expect = ACCEPTABLE, desc = "The round had begun, so the release follows the renewal.")
     @Outcome(id = ALONE, expect = ACCEPTABLE, desc = "The release came first: nothing is renewed.")
     public static class RoundMeetsRelease {
         @Actor
@@ -68,7 +68,7 @@ public final class RenewalRaces {
     }
 
     @JCStressTest
-    @Outcome(id = BEHIND, expect = ACCEPTABLE, desc = "The round had begun: what was lost is given back behind it.")
+    @Outcome(id = BEHIND, expect = ACCEPTABLE, desc = "The round had begun, so the lost lease is released after it.")
     @Outcome(id = ALONE, expect = ACCEPTABLE, desc = "The loss came first: nothing is renewed.")
     public static class RoundMeetsLoss {
         @Actor
@@ -78,7 +78,7 @@ public final class RenewalRaces {
 
         @Actor
         public void loss(Due due) {
-            due.timePasses();
+            due.expireLease();
         }
 
         @Arbiter

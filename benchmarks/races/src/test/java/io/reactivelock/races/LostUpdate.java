@@ -11,8 +11,8 @@ import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.L_Result;
 
 /**
- * The canary: two threads count, with nothing between them. Each gives way between its read and its write, so that a count is lost also
- * where the machine seldom runs both at once.
+ * The control: two threads increment a counter without a lock. Each yields between its read and its write, so that an
+ * update is lost even on a machine that seldom runs both at once.
  */
 @JCStressTest
 @Outcome(id = "2", expect = ACCEPTABLE, desc = "One after the other.")
@@ -31,7 +31,7 @@ public class LostUpdate {
         countOne();
     }
 
-    @SuppressWarnings("ThreadPriorityCheck") // to be preempted is the point
+    @SuppressWarnings("ThreadPriorityCheck") // the race needs the preemption
     private void countOne() {
         int before = count;
         Thread.yield();

@@ -18,37 +18,38 @@ import org.openjdk.jcstress.JCStress;
 import org.openjdk.jcstress.Options;
 
 /**
- * Runs the races of this module: two threads each, some hundred thousand times, in JVMs of their own. All in one test, for jcstress
- * never forgets a configuration: a second run in this JVM would do everything twice.
+ * Runs each race of this module on two threads, some hundred thousand times, in separate JVMs. One test runs them all,
+ * because jcstress keeps its configurations: a second run in this JVM would do everything twice.
  */
 @Tag("nightly")
 class RacesTest {
     private static final int RACES = 14;
 
     /**
-     * The smaller the strides, the less time beyond that of the iterations. Most of it is the start of JVMs, which one compiler makes
-     * shorter; the other, which moves more instructions, has its turn by night.
+     * Short strides keep the run close to the time of its iterations. Most of the rest is the start of JVMs, which is
+     * faster with the first compiler alone. A longer run also uses the optimising compiler, which reorders more.
      */
     private static final String SHORT =
             "-sc false -af NONE -pth false -jvmArgs -XX:+UseSerialGC -jvmArgsPrepend -XX:TieredStopAtLevel=1"
                     + " -f 1 -iters 1 -time 250 -strideSize 128";
 
     /** The arguments of a longer run, such as {@code -m quick}. */
-    private static final String HOW = System.getProperty("reactivelock.races", SHORT);
+    private static final String ARGUMENTS = System.getProperty("reactivelock.races", SHORT);
 
     @TempDir
     private Path reports;
 
     @Test
     @Timeout(value = 3, unit = TimeUnit.HOURS) // a longer run
-    @DisplayName("A1, A3, B5, C7, F5, F10, G2: races end in no other way than they say, and that of the canary does")
-    void races() throws Exception {
+    @DisplayName(
+            "A1, A3, B5, C7, F5, F10, G2: every race has only its listed outcomes, and the control loses an update")
+    void onlyTheControlHasAForbiddenOutcome() throws Exception {
         if (Runtime.getRuntime().availableProcessors() < 2) {
             String reason = "Races are not run: they need two processors";
             System.out.println(reason);
             Assumptions.abort(reason);
         }
-        List<String> arguments = new ArrayList<>(List.of(HOW.split(" ")));
+        List<String> arguments = new ArrayList<>(List.of(ARGUMENTS.split(" ")));
         Collections.addAll(arguments, "-t", "io.reactivelock", "-r", reports.toString());
         Options options = new Options(arguments.toArray(String[]::new));
         assertThat(options.parse()).isTrue();

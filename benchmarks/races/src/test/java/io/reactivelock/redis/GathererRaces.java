@@ -17,8 +17,8 @@ import org.openjdk.jcstress.infra.results.L_Result;
 import reactor.core.publisher.BaseSubscriber;
 
 /**
- * Operations meet in the queue of those that wait to be sent, while the connection is refused. None may be forgotten there, or told
- * twice. What meets on a connection, real servers answer in the tests of the backend.
+ * Races in the queue of unsent Redis operations while the connection is refused. Each operation must get its error
+ * exactly once. The backend's tests cover races on an open connection, with real servers.
  */
 public final class GathererRaces {
     private static final String ALL_TOLD = "first told, second told";
@@ -26,7 +26,7 @@ public final class GathererRaces {
 
     private GathererRaces() {}
 
-    /** One operation, and how often it was told what came of it. */
+    /** One operation, and the number of errors that it has received. */
     private static final class Caller extends BaseSubscriber<Boolean> {
         private final AtomicInteger told = new AtomicInteger();
 
@@ -90,7 +90,7 @@ public final class GathererRaces {
         }
     }
 
-    /** Both wait for the connection. */
+    /** Both callers wait for the connection. */
     @State
     public static class BothWait extends Connecting {
         public BothWait() {
@@ -100,7 +100,7 @@ public final class GathererRaces {
     }
 
     @JCStressTest
-    @Outcome(id = ALL_TOLD, expect = ACCEPTABLE, desc = "Each is told that its attempt was refused.")
+    @Outcome(id = ALL_TOLD, expect = ACCEPTABLE, desc = "Each caller gets the error of the refused connection.")
     public static class RequestMeetsRequest {
         @Actor
         public void first(Refused server) {
@@ -122,7 +122,7 @@ public final class GathererRaces {
     @Outcome(
             id = ALL_TOLD,
             expect = ACCEPTABLE,
-            desc = "Also who asked while the attempt failed is told, of it or of the next.")
+            desc = "A caller that asks during the failure gets the error of this attempt or the next.")
     public static class RequestMeetsRefusal {
         @Actor
         public void requests(Connecting server) {
@@ -143,7 +143,10 @@ public final class GathererRaces {
 
     @JCStressTest
     @Outcome(id = ALL_TOLD, expect = ACCEPTABLE, desc = "The cancel came too late to matter.")
-    @Outcome(id = FIRST_LEFT, expect = ACCEPTABLE, desc = "Who has cancelled is told nothing, and the other is. // A3")
+    @Outcome(
+            id = FIRST_LEFT,
+            expect = ACCEPTABLE,
+            desc = "The cancelled caller gets no error, and the other does. // A3")
     public static class CancelMeetsRefusal {
         @Actor
         public void cancel(BothWait server) {
