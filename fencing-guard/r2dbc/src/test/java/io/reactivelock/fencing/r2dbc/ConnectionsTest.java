@@ -76,8 +76,8 @@ class ConnectionsTest {
     }
 
     @Test
-    void cancelsAtRandomMomentsLeakNoConnectionAndNoTransaction() { // G7, C5 ¶ The error of a cancelled call has no
-        // subscriber.
+    void cancelsAtRandomMomentsLeakNoConnectionAndNoTransaction() { // G7, C5
+        // The error of a cancelled call has no subscriber.
         Hooks.onErrorDropped(e -> {});
         Flux.range(0, CANCELS)
                 .flatMap(i -> cancelAfter(call(i), ThreadLocalRandom.current().nextInt(3_000)), 16)

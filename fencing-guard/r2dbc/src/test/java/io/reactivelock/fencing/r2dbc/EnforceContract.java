@@ -368,8 +368,8 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @Test
-        void writesTenThousandRowsWithoutATimeout() { // E17 ¶ A linear trigger takes about a second, a quadratic
-            // trigger more than a minute.
+        void writesTenThousandRowsWithoutATimeout() { // E17
+            // A linear trigger takes about a second, a quadratic trigger more than a minute.
             await(guard.write(
                     "item:" + mine,
                     token,

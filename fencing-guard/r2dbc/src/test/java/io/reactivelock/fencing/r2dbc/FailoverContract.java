@@ -58,8 +58,8 @@ public abstract class FailoverContract extends GuardContract<Database> {
     }
 
     @Test
-    void aPromotedAsynchronousStandbyCanLoseTheFence() { // E11: the control for the test above. The manual warns of
-        // this loss.
+    void aPromotedAsynchronousStandbyCanLoseTheFence() { // E11
+        // The control for the synchronous standby. The manual warns of this loss.
         try (PostgresCopy standby = following()) {
             proxy.swallowReplies();
             await(guard.advance(resource, second));

@@ -18,8 +18,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The cost of a fence row when all writers use one resource. Prints writes per second, and asserts only facts that do not depend
- * on the machine. For figures, run it alone, and longer:
+ * The cost of a fence row when all writers use one resource. Prints writes per second, and asserts only facts that
+ * do not depend on the machine. For figures, run it alone, and longer:
  *
  * <pre>{@code
  * ./mvnw -pl fencing-guard -am test -Dtest=HotRowTest -Dsurefire.failIfNoSpecifiedTests=false -Dhotrow.writes=19200
