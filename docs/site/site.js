@@ -1,31 +1,7 @@
 // The contents of the site. docs/site/build copies the scripts of this folder to target/site-build and runs them there.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
-
-const docs = (...names) => names.map((name) => `docs/${name}.md`)
-
-// The order of the sidebar and of llms.txt. Other pages in the root folder and in docs/ are added to "Project".
-const CONTENTS = {
-  Start: ['README.md', ...docs('choosing', 'locks', 'blocking', 'coming-from', 'testing', 'troubleshooting')],
-  Recipes: docs('jobs', 'shedlock', 'leader-election', 'several-locks', 'permits', 'one-database', 'inbox', 'idempotency'),
-  Fencing: docs('fencing', 'fence-operations', 'fencing-mysql', 'fencing-other-stores'),
-  Frameworks: [
-    ...docs('spring', 'spring-fencing', 'idempotency-spring', 'spring-properties', 'spring-integration'),
-    ...docs('vertx', 'idempotency-vertx', 'quarkus'),
-  ],
-  Stores: ['redis', 'postgresql', 'mysql', 'jdbc', 'etcd', 'zookeeper', 'records', 'others', 'your-own'].map(
-    (name) => `docs/stores/${name}.md`,
-  ),
-  Operations: docs('operate', 'rlock'),
-  Reference: docs('options', 'observability', 'upgrading', 'spec'),
-  Evidence: [
-    ...docs('reliability'),
-    ...['speed', 'model', 'mutations'].map((name) => `benchmarks/${name}/README.md`),
-    'reactive-lock/integration-tests/upgrades/README.md',
-  ],
-  Project: [],
-}
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 export const read = (file) => readFileSync(join(root, file), 'utf8')
@@ -35,6 +11,26 @@ export const siteUrl = (process.env.SITE_URL || '/').replace(/\/?$/, '/')
 
 /** Returns the path of a page in the site, where a README is the index of its folder. */
 export const sitePath = (file) => file.replace(/(^|\/)README\.md$/, '$1index.md')
+
+// The sidebar and llms.txt follow the index: a part for each heading, with the pages that it links to.
+const INDEX = 'docs/README.md'
+const parts = read(INDEX)
+  .split(/^## /m)
+  .slice(1)
+  .map((part) => [
+    part.split('\n')[0],
+    [...part.matchAll(/\]\(([^)#]+\.md)\)/g)].map((link) => posix.join('docs', link[1])),
+  ])
+
+// Other pages in the root folder and in docs/ are added to "Project".
+const CONTENTS = {
+  Start: ['README.md', INDEX],
+  ...Object.fromEntries(parts),
+  Methods: [
+    ...['chaos', 'model', 'mutations'].map((name) => `benchmarks/${name}/README.md`),
+    'reactive-lock/integration-tests/upgrades/README.md',
+  ],
+}
 
 const listed = Object.values(CONTENTS).flat()
 const found = [

@@ -1,14 +1,17 @@
 import io.reactivelock.*;
 import io.reactivelock.recipes.*;
+import io.reactivelock.spring.*;
 import java.time.Duration;
 import java.util.Map;
 import org.reactivestreams.Publisher;
+import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 abstract class Preamble {
     LockClient locks;
+    Orders orders;
 
     abstract Publisher<Receipt> bill(FencingToken term);
 
@@ -18,3 +21,7 @@ abstract class Preamble {
 }
 
 record Receipt(String operation) {}
+
+interface Orders {
+    Mono<Void> bill();
+}
