@@ -1,4 +1,3 @@
-import io.reactivelock.*;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.*;
 import org.springframework.data.annotation.Id;
@@ -10,11 +9,9 @@ import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Mono;
 
 abstract class Preamble {
-    LockClient locks;
     R2dbcFencingGuard guard;
     DatabaseClient databaseClient;
     TransactionalOperator transactionalOperator;
-    StockRepository stock;
 
     abstract Mono<Long> sell();
 }

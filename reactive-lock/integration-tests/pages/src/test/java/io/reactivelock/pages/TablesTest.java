@@ -22,6 +22,7 @@ import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.sqlserver.SqlServerLockBackend;
 import io.reactivelock.zookeeper.ZooKeeperLockBackend;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,9 +131,12 @@ class TablesTest {
     /** Returns a driver's client that a backend can configure, and that sends no request. */
     private static <T> T unused(Class<T> type) {
         return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(),
-                new Class<?>[] {type},
-                (proxy, method, arguments) -> method.getReturnType() == type ? proxy : null));
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    if (method.isDefault()) {
+                        return InvocationHandler.invokeDefault(proxy, method, arguments);
+                    }
+                    return type.equals(method.getReturnType()) ? proxy : null;
+                }));
     }
 
     private static Stream<String> find(String regex, String text) {
