@@ -17,6 +17,8 @@ export default defineConfig({
     ['link', { rel: 'icon', href: 'data:,' }],
     // Examples have up to 120 columns, and the default width shows 80.
     ['style', {}, '#app .VPDoc .content-container { max-width: none }'],
+    // The table of stores has nine columns.
+    ['style', {}, '#app .vp-doc :is(th, td) { padding: 6px 8px }'],
     ['style', { media: '(min-width: 1720px)' }, 'html:root { --vp-layout-max-width: 1720px }'],
   ],
   // Pages must have the same anchors and the same text as on GitHub, where braces have no meaning.

@@ -72,7 +72,13 @@ class TablesTest {
 
         assertThat(rows.remove("store"))
                 .containsExactly(
-                        "queue", "permits", "notes", "listing", "revocation", "loss signal", "failover grants twice");
+                        "queue",
+                        "permits",
+                        "notes",
+                        "listing",
+                        "revocation",
+                        "loss signal",
+                        "failover can grant twice");
         assertThat(rows).containsOnlyKeys(stores());
         rows.forEach((store, cells) -> assertThat(cells).as(store).isEqualTo(features(backend(store))));
     }
