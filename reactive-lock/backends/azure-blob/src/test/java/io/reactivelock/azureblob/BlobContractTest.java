@@ -32,7 +32,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** The shortest lease of all is 15 seconds, and some tests wait for the end of two. */
+/** Azure's shortest lease is 15 seconds, and some tests wait for two leases to end. */
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
 class BlobContractTest implements LockListingContract {
@@ -78,7 +78,7 @@ class BlobContractTest implements LockListingContract {
         LockListingContract.super.freesARevokedLockAtTheEndOfItsLease();
     }
 
-    /** With more patience: one test waits for twice the shortest lease. */
+    /** Has a longer timeout, because one test waits for twice the shortest lease. */
     @Override
     public ContractTime time() {
         return new ContractTime() {
@@ -109,10 +109,10 @@ class BlobContractTest implements LockListingContract {
         return Duration.ofSeconds(30);
     }
 
-    /** All at a time: one after the other they would take longer than the longest lease, on a busy machine. */
+    /** Acquires concurrently, because sequential calls would outlast the longest lease on a busy machine. */
     @Test
     @Override
-    @DisplayName("Locks of other names are other locks, whatever characters the names have")
+    @DisplayName("Different names are different locks, for any characters in the names")
     public void keepsNamesApart() {
         String base = LockBackendContract.newName();
         List<String> names = Stream.of("", " ", "{a}", "}", "%7D", "%", "/", "..", "é", "x".repeat(400))
@@ -132,7 +132,7 @@ class BlobContractTest implements LockListingContract {
 
     @Test
     @Override
-    @DisplayName("B3: many renewals at a time each get the result of their own")
+    @DisplayName("B3: each of many concurrent renewals gets its own result")
     public void renewsManyAtATime() {
         List<Renewal> renewals = IntStream.range(0, 30)
                 .mapToObj(i -> new Renewal(

@@ -81,7 +81,7 @@ class BlobFaultsTest implements MovedEndpointContract {
 
     @Test
     @DisplayName("A7: a conflict without a rival is an error, and leaves the lock free")
-    void tellsConflictsApart() {
+    void reportsAConflictWithoutARivalAsAnError() {
         for (String code : List.of("ContainerBeingDeleted", "BlobImmutableDueToPolicy")) {
             assertThatThrownBy(() -> attempt(refuseToken(code)))
                     .hasFieldOrPropertyWithValue("kind", LockBackendException.Kind.PERMANENT);
@@ -90,7 +90,7 @@ class BlobFaultsTest implements MovedEndpointContract {
     }
 
     @Test
-    @DisplayName("A12: a lease that got no token and could not be given back is an unknown outcome")
+    @DisplayName("A12: a lease that got no token and could not be released is an unknown outcome")
     void reportsAKeptLeaseAsUnknown() {
         HttpPipelinePolicy refusal = refuseToken("BlobImmutableDueToPolicy");
         HttpHeaderName action = HttpHeaderName.fromString("x-ms-lease-action");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Waits for the shortest lease of all, 15 seconds. */
+/** Waits for Azure's shortest lease, 15 seconds. */
 @Tag("nightly")
 class BlobKilledClientTest implements KilledClientContract {
     @RegisterExtension
