@@ -22,7 +22,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
-/** G1: from the first call on, no thread that must not block is blocked. */
+/** G1: no call blocks a non-blocking thread, including the first call. */
 @Tag("nightly")
 class DynamoBlockingTest implements BlockingCanary {
     @RegisterExtension
@@ -32,7 +32,7 @@ class DynamoBlockingTest implements BlockingCanary {
     @DisplayName("G1: nothing blocks")
     void nothingBlocks() {
         DynamoFixture.client().close();
-        // a client of which nothing was asked yet
+        // a fresh client, which has sent no request yet
         try (DynamoDbAsyncClient client = DynamoFixture.client(URI.create(OptionalServer.DYNAMODB.address()), LEASE)) {
             DynamoLockBackend backend = DynamoLockBackend.create(client, DynamoFixture.TABLE);
             Holder holder = holder();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
-/** The whole client on DynamoDB. */
+/** Runs the client's contracts on DynamoDB. */
 @Execution(ExecutionMode.CONCURRENT)
 class DynamoClientContractTest implements LockCancellationContract {
     @RegisterExtension
@@ -20,7 +20,7 @@ class DynamoClientContractTest implements LockCancellationContract {
 
     private static DynamoDbAsyncClient client;
 
-    /** The first calls of a JVM take longer than the first leases may last. */
+    /** Warms up, because a JVM's first calls take longer than the tests' leases last. */
     @BeforeAll
     static void open() {
         client = DynamoFixture.client();
@@ -33,7 +33,7 @@ class DynamoClientContractTest implements LockCancellationContract {
         client.close();
     }
 
-    /** The emulator has one thread, and answers slowly where all tests ask at once. */
+    /** Long, because the emulator has one thread and is slow when all tests run at once. */
     @Override
     public Duration leaseTime() {
         return Duration.ofSeconds(4);

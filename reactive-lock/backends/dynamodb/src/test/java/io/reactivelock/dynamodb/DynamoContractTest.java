@@ -44,7 +44,7 @@ class DynamoContractTest implements ForeignEntryContract, LockDirectoryContract 
         return DynamoLockBackend.create(client, DynamoFixture.TABLE);
     }
 
-    /** An item of somebody else's, and one with a text for a number. */
+    /** Returns another application's item, and an item with text in a numeric field. */
     @Override
     public List<ForeignEntry> foreignEntries(String lockName) {
         AttributeValue name = AttributeValue.fromS(lockName);

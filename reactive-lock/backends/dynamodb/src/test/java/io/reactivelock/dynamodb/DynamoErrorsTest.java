@@ -19,7 +19,7 @@ class DynamoErrorsTest {
     })
     @DisplayName(
             "A7: throttling and a conflict between Regions can be retried, and may follow an attempt with an effect")
-    void classifiesErrors(String code, Kind kind) {
+    void classifiesThrottlingAndConflictsAsUnknown(String code, Kind kind) {
         Throwable error = DynamoDbException.builder()
                 .statusCode(400)
                 .awsErrorDetails(AwsErrorDetails.builder()

@@ -38,7 +38,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
-/** What the network does to calls, seen by a client behind a proxy. */
+/** Tests network faults on a client behind a proxy. */
 @Tag("nightly")
 class DynamoFaultTest implements KilledClientContract {
     @RegisterExtension
@@ -88,7 +88,7 @@ class DynamoFaultTest implements KilledClientContract {
     @Test
     @Tag("long")
     @Timeout(3_600)
-    @DisplayName("B1, D1: whatever the network does, no two clients hold a lock at a time, and tokens rise")
+    @DisplayName("B1, D1: despite network faults, no two clients hold a lock at once, and tokens rise")
     void excludesInAStorm() {
         new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(10))
                 .expectExclusion(() -> DynamoLockBackend.create(client, TABLE), proxy::disturb);
@@ -96,15 +96,15 @@ class DynamoFaultTest implements KilledClientContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("A2, H6: an acquire that is sent again by the SDK, as its reply was lost, is one grant and one token")
-    void replyLost(Cut cut) {
+    @DisplayName("A2, H6: an acquire that the SDK resends after a lost reply yields one grant and one token")
+    void grantsOnceAfterALostReply(Cut cut) {
         String name = holder().toString();
         Holder holder = holder();
         long before = proxy.replyBytes();
         get(untilAnswered(backend.ping().thenReturn(true)));
         long reply = proxy.replyBytes() - before;
         for (int part = 1; part <= 4; part++) {
-            // the reply to the read, and a part of that to the write
+            // passes the read's reply and a part of the write's reply
             proxy.cutAfterReplyBytes(reply + reply * part / 5, cut);
             assertThat(token(get(untilAnswered(backend.tryAcquire(command(name + part, holder))))))
                     .isEqualTo(1);
@@ -117,8 +117,8 @@ class DynamoFaultTest implements KilledClientContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("C3: a release whose reply is lost frees the lock once, says so, and leaves the successor alone")
-    void releaseReplyLost(Cut cut) {
+    @DisplayName("C3: after a lost reply, a release frees the lock once, returns true, and spares the next holder")
+    void releasesOnceAfterALostReply(Cut cut) {
         String name = holder().toString();
         Holder first = holder();
         Holder successor = holder();
@@ -137,8 +137,8 @@ class DynamoFaultTest implements KilledClientContract {
     }
 
     @Test
-    @DisplayName("A4: no answer is an unknown outcome, and a table that is not there a permanent failure")
-    void kinds() {
+    @DisplayName("A4: a missing reply is an unknown outcome, and a missing table is a permanent failure")
+    void classifiesAMissingReplyAndAMissingTable() {
         proxy.swallowReplies();
         assertKind(Kind.UNKNOWN, backend.tryAcquire(command("silent", holder())));
         proxy.heal();
@@ -155,8 +155,8 @@ class DynamoFaultTest implements KilledClientContract {
     }
 
     @Test
-    @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they were given back")
-    void cancelledAnywhere() {
+    @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they are compensated")
+    void aCancelAtAnyMomentLeavesNoLock() {
         String name = holder().toString();
         List<Holder> holders = Stream.generate(DynamoFixture::holder).limit(100).toList();
         Flux.fromIterable(holders)

@@ -34,7 +34,7 @@ final class DynamoFixture {
 
     private DynamoFixture() {}
 
-    /** Any credentials will do for an emulator; for a real server, those of this machine. */
+    /** Uses dummy credentials for an emulator, and this machine's credentials for a real server. */
     static DynamoDbAsyncClient client(
             URI endpoint, @Nullable Duration attemptTimeout, ExecutionInterceptor... interceptors) {
         AwsCredentialsProvider credentials = "https".equals(endpoint.getScheme())
@@ -50,7 +50,7 @@ final class DynamoFixture {
                 .build();
     }
 
-    /** A client of the shared server, on which the table is. */
+    /** Returns a client of the shared server, after creating the table if necessary. */
     static DynamoDbAsyncClient client(ExecutionInterceptor... interceptors) {
         DynamoDbAsyncClient client = client(URI.create(OptionalServer.DYNAMODB.address()), PATIENCE, interceptors);
         Mono.fromFuture(client.createTable(table -> table.tableName(TABLE)
@@ -78,7 +78,7 @@ final class DynamoFixture {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
     }
 
-    /** The token of a grant; any other answer fails the test. */
+    /** Returns the token of a grant. Any other result fails the test. */
     static long token(AttemptResult result) {
         return ((AttemptResult.Granted) result).token();
     }

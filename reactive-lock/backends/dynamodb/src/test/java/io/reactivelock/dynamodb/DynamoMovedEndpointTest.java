@@ -32,7 +32,7 @@ class DynamoMovedEndpointTest implements MovedEndpointContract {
 
     @Test
     @DisplayName("G10: reads and writes have a time limit, unless the client has its own")
-    void limitsAttempts() {
+    void limitsEachAttemptUnlessTheClientDoes() {
         List<Optional<Duration>> limits = new CopyOnWriteArrayList<>();
         ExecutionInterceptor recorder = new ExecutionInterceptor() {
             @Override
