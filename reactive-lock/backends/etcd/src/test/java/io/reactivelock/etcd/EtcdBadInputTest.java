@@ -21,8 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What cannot work is told in time, and leaves no lease, watch, key or thread: they are counted after each. */
-@DisplayName("G7: bad input leaves nothing")
+/**
+ * Checks that bad input fails promptly. Each test then counts etcd's leases, watches and keys, and the JVM's threads.
+ */
+@DisplayName("G7: bad input leaks nothing")
 @Isolated("it counts the threads of the JVM")
 class EtcdBadInputTest {
     @RegisterExtension
@@ -62,7 +64,7 @@ class EtcdBadInputTest {
                 .isInstanceOf(error)
                 .hasMessageContaining(why);
         client.close().block(PATIENCE);
-        await("nothing is left, as before: " + before, () -> {
+        await("the counts are back at " + before, () -> {
             List<Long> now = left();
             return IntStream.range(0, now.size()).allMatch(i -> now.get(i) <= before.get(i));
         });
@@ -73,8 +75,8 @@ class EtcdBadInputTest {
     }
 
     @Test
-    @DisplayName("a name with a control character, a lease time that etcd cannot keep")
-    void arguments() {
+    @DisplayName("a name with a control character, or a lease time that etcd cannot keep")
+    void rejectsAnInvalidNameOrLeaseTime() {
         assertRefused(fixture.otherBackend(), () -> LockRequest.of("a\n"), IllegalArgumentException.class, "control");
         assertRefused(
                 fixture.otherBackend(),
@@ -84,16 +86,16 @@ class EtcdBadInputTest {
     }
 
     @Test
-    @DisplayName("a key that is not ours")
-    void foreignKey() {
+    @DisplayName("a foreign key")
+    void rejectsAForeignKey() {
         fixture.put("lock/a\u0000mine", "mine", 0);
         assertRefused(fixture.otherBackend(), () -> request().waitTime(PATIENCE), LockBackendException.class, "'a'");
         fixture.delete("lock/a\u0000mine");
     }
 
     @Test
-    @DisplayName("credentials where there are no users")
-    void credentials() {
+    @DisplayName("credentials for a server without users")
+    void rejectsCredentialsIfAuthenticationIsOff() {
         assertRefused(
                 fixture.otherBackend().credentials("locks", "secret"),
                 EtcdBadInputTest::request,
@@ -102,8 +104,8 @@ class EtcdBadInputTest {
     }
 
     @Test
-    @DisplayName("no server")
-    void unreachable() {
+    @DisplayName("an unreachable server")
+    void reportsAnUnreachableServer() {
         assertRefused(
                 EtcdLockBackend.create("http://127.0.0.1:1"), EtcdBadInputTest::request, LockException.class, "'a'");
     }

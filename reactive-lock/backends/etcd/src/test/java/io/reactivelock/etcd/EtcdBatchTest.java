@@ -133,7 +133,7 @@ class EtcdBatchTest {
 
     @Test
     @DisplayName("C2, D2: attempts share one request, so do releases, and each gets its own result")
-    void sharesRequests() {
+    void batchesAttemptsAndReleasesIntoOneRequestEach() {
         open(shared, 3);
         List<AcquireCommand> commands = commands(3);
         get(fixture.backend.tryAcquire(command(commands.get(1).name(), holder())));
@@ -174,7 +174,7 @@ class EtcdBatchTest {
 
     @Test
     @DisplayName("A full batch leaves at once, and no batch waits long behind calls without a reply")
-    void boundsTheWait() {
+    void boundsTheWaitForABatch() {
         open(shared, TxnBatch.MAX_SIZE + 2);
         occupyAttempts();
 
@@ -198,7 +198,7 @@ class EtcdBatchTest {
 
     @Test
     @DisplayName("A3: a cancelled attempt is not sent, and only the last cancel of a batch stops its call")
-    void cancels() {
+    void sendsNoCancelledAttempt() {
         open(shared, 3);
         occupyAttempts();
         List<CompletableFuture<AttemptResult>> attempts = attempt(commands(3));
@@ -248,7 +248,7 @@ class EtcdBatchTest {
 
     @Test
     @DisplayName("A4: a lost reply is an unknown outcome for each attempt, and a repeat finds its grant")
-    void losesAReply() {
+    void aLostReplyIsUnknownForEachAttempt() {
         open(shared, 2);
         List<AcquireCommand> commands = commands(2);
         occupyAttempts();
@@ -306,7 +306,7 @@ class EtcdBatchTest {
 
     @Test
     @DisplayName("A7: a full server rejects a batch of attempts, and accepts the releases that waited with it")
-    void respectsTheQuota() {
+    void aFullServerRejectsAttemptsButAcceptsReleases() {
         open(EtcdServer.start(), 4);
         List<AcquireCommand> held = commands(2);
         held.forEach(command -> get(backend.tryAcquire(command)));

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The whole client on etcd. */
+/** Runs the client's contracts on etcd. */
 @Execution(ExecutionMode.CONCURRENT)
 class EtcdClientContractTest implements LockCancellationContract, LockQueueContract {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();
 
-    /** The first calls of a JVM take longer than the first leases may last. */
+    /** Warms up, because a JVM's first calls take longer than the tests' leases last. */
     @BeforeAll
     static void warm() {
         try (EtcdFixture fixture = new EtcdFixture(ETCD.server())) {
@@ -27,7 +27,7 @@ class EtcdClientContractTest implements LockCancellationContract, LockQueueContr
         }
     }
 
-    /** A call may take long where all tests write at once on a busy machine. */
+    /** Long, because calls are slow when all tests write at once on a busy machine. */
     @Override
     public Duration leaseTime() {
         return Duration.ofSeconds(4);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** Three members, of which some are killed. */
+/** Tests a cluster of three members while some of them are killed. */
 @Tag("nightly")
 class EtcdClusterTest {
     @RegisterExtension
@@ -52,8 +52,9 @@ class EtcdClusterTest {
 
     @Test
     @DisplayName(
-            "D1: whichever member is killed, the leader among them, a lock stays held, and its next token is higher")
-    void survivesEachMember() {
+            "D1: a lock stays held if any one member is killed, including the leader, and its next token "
+                    + "is higher")
+    void survivesTheLossOfAnyOneMember() {
         String name = name();
         Holder holder = holder();
         long token = token(answer(backend.tryAcquire(command(name, holder))));
@@ -71,12 +72,12 @@ class EtcdClusterTest {
         members.get(1).kill();
         StepVerifier.create(backend.tryAcquire(command(name(), holder())))
                 .expectErrorSatisfies(e -> assertThat(((LockBackendException) e).isTransient())
-                        .as("without a majority nobody is told yes or no")
+                        .as("without a majority, an attempt fails as transient")
                         .isTrue())
                 .verify(PATIENCE);
     }
 
-    /** A busy machine takes its time to agree on a leader. */
+    /** Retries, because electing a leader takes time on a busy machine. */
     private static <T> T answer(Mono<T> call) {
         return EtcdFixture.get(untilAnswered(call));
     }

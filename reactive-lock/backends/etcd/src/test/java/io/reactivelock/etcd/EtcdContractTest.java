@@ -71,7 +71,7 @@ class EtcdContractTest
         fixture.endLease(name);
     }
 
-    /** Entries without a lease, of no holder, and a last token that is no number. */
+    /** Returns an entry without an etcd lease, an entry without a holder, and a last token that is not a number. */
     @Override
     public List<ForeignEntry> foreignEntries(String lockName) {
         String entry = "lock/" + lockName + "\0" + EtcdFixture.holder();
@@ -83,7 +83,7 @@ class EtcdContractTest
 
     @Test
     @DisplayName("G11: under onErrorContinue, a malformed note is an error, not an absent note")
-    void malformedNoteUnderOnErrorContinue() {
+    void reportsAMalformedNoteUnderOnErrorContinue() {
         String name = LockBackendContract.newName();
         LockNotes notes = backend().notes().orElseThrow();
         fixture.put("lock/" + name + "\2", "mine", 0);

@@ -32,7 +32,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** What the server has to do for a lock, and what is left of it afterwards. */
+/** Counts the server's work for a lock, and the state that remains afterwards. */
 class EtcdCostTest {
     @RegisterExtension
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();
@@ -52,8 +52,8 @@ class EtcdCostTest {
 
     @Test
     @DisplayName(
-            "A released lock's lease is used again while it is fresh, so that a lock costs two writes; later it is not")
-    void usesLeasesAgain() {
+            "A released lock's etcd lease is reused only while it is fresh, so that a lock costs two writes")
+    void reusesAFreshEtcdLease() {
         EtcdLockBackend backend = fixture.otherBackend();
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         backend.start(time);
@@ -63,7 +63,7 @@ class EtcdCostTest {
         }
         assertThat(metric("etcd_debugging_lease_granted_total")).isEqualTo(before + 1);
 
-        // B1: what is left of it would be less than was asked for
+        // B1: the rest of the etcd lease would now be shorter than the requested lease time
         time.advanceTimeBy(Duration.ofMillis(1_001));
         cycle(backend);
         assertThat(metric("etcd_debugging_lease_granted_total")).isEqualTo(before + 2);
@@ -91,14 +91,14 @@ class EtcdCostTest {
     }
 
     @Test
-    @DisplayName("C10: a lock comes free when its lease time is over, not when its etcd lease ends, which is later")
-    void endsInTime() {
+    @DisplayName("C10: a lock becomes free when its lease time ends, which is before its etcd lease ends")
+    void freesALockAtItsLeaseTime() {
         EtcdLockBackend backend = fixture.otherBackend();
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         backend.start(time);
         String name = name();
         Holder holder = holder();
-        Duration longer = Duration.ofMinutes(10); // than the server's time that this test takes
+        Duration longer = Duration.ofMinutes(10); // outlasts the real time that this test takes
         get(backend.tryAcquire(new AcquireCommand(name, holder, longer, 0, 1)));
         time.advanceTimeBy(Duration.ofMinutes(5));
         get(backend.renew(List.of(new Renewal(name, holder, longer))).single());
@@ -112,7 +112,7 @@ class EtcdCostTest {
     }
 
     @Test
-    @DisplayName("I1: a later note ends the lease of the earlier one, and no note is among the keys of a lock")
+    @DisplayName("I1: a later note revokes the etcd lease of the earlier note, and notes are not among a lock's keys")
     void endsTheLeaseOfAnEarlierNote() {
         LockNotes notes = fixture.backend.notes().orElseThrow();
         String name = name();
@@ -133,16 +133,16 @@ class EtcdCostTest {
     }
 
     @Test
-    @DisplayName("G7, C10: a backend that is closed leaves no lease and no watch, and frees nothing that is still held")
-    void leavesNothing() {
-        // of its own, on which no lease of another test ends meanwhile
+    @DisplayName("G7, C10: a closed backend leaves no etcd lease and no watch, and frees no lock that is still held")
+    void closeLeavesNoEtcdLeaseOrWatch() {
+        // a dedicated server, so that no other test's lease ends meanwhile
         try (EtcdServer server = EtcdServer.start();
                 EtcdFixture alone = new EtcdFixture(server)) {
-            leavesNothing(alone);
+            assertCloseLeavesNothing(alone);
         }
     }
 
-    private static void leavesNothing(EtcdFixture alone) {
+    private static void assertCloseLeavesNothing(EtcdFixture alone) {
         long granted = alone.metric("etcd_debugging_lease_granted_total");
         long revoked = alone.metric("etcd_debugging_lease_revoked_total");
         EtcdLockBackend backend = alone.otherBackend();
@@ -152,9 +152,9 @@ class EtcdCostTest {
         Disposable listening = backend.lossSignals().orElseThrow().losses().subscribe();
         get(backend.enqueue(command(name, holder), CHECK));
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Queued.class);
-        await("both are watched", () -> alone.metric("etcd_debugging_mvcc_watcher_total") == 2);
+        await("holder and waiter are watched", () -> alone.metric("etcd_debugging_mvcc_watcher_total") == 2);
         get(backend.leave(name, waiter).thenReturn(true));
-        await("the waiter is not", () -> alone.metric("etcd_debugging_mvcc_watcher_total") == 1);
+        await("only the holder is watched", () -> alone.metric("etcd_debugging_mvcc_watcher_total") == 1);
         cycle(backend);
 
         backend.close().block(PATIENCE);
@@ -164,13 +164,13 @@ class EtcdCostTest {
         assertThat(get(alone.backend.tryAcquire(command(name, holder())))).isInstanceOf(Busy.class);
         alone.endLease(name);
         assertThat(alone.metric("etcd_debugging_lease_granted_total") - granted)
-                .as("but for the one that the other backend has from its attempt")
+                .as("only the etcd lease of the other backend's attempt remains")
                 .isEqualTo(alone.metric("etcd_debugging_lease_revoked_total") - revoked + 1);
     }
 
     @Test
-    @DisplayName("D1, F9: a waiter behind a holder whose token was raised gets a higher one, and is not handed its own")
-    void raisedTokens() {
+    @DisplayName("D1, F9: a waiter behind a holder with a raised token gets a turn signal, and then a higher token")
+    void aWaiterGetsATokenAboveARaisedOne() {
         EtcdLockBackend backend = fixture.otherBackend();
         String name = name();
         Holder holder = holder();

@@ -63,8 +63,8 @@ class EtcdDirectoryTest {
     }
 
     @Test
-    @DisplayName("O3: a revoked holder hears of its loss without a renewal")
-    void tellsTheHolder() {
+    @DisplayName("O3: a revoked holder gets a loss signal without a renewal")
+    void signalsTheLossToARevokedHolder() {
         get(client.tryAcquire(command(name, holder, 0)));
         CompletableFuture<Holder> lost =
                 client.lossSignals().orElseThrow().losses().next().toFuture();
@@ -77,7 +77,7 @@ class EtcdDirectoryTest {
     @ParameterizedTest(name = "leaves: {0}")
     @ValueSource(booleans = {false, true})
     @DisplayName("O3: the old holder's clean-up neither frees a revoked lock nor reuses its etcd lease")
-    void survivesTheCleanUp(boolean leaves) {
+    void aRevocationSurvivesTheOldHoldersCleanUp(boolean leaves) {
         client.start(VirtualTimeScheduler.create()); // The etcd lease stays fresh enough for the pool.
         get(client.tryAcquire(command(name, holder, 0)));
         revoke();

@@ -51,7 +51,7 @@ class EtcdExpiryTest {
 
     @Test
     @DisplayName("C2: a release returns false while the reply to the expired entry's deletion is outstanding")
-    void releaseBeforeTheReply() {
+    void aReleaseDuringTheDeletionReturnsFalse() {
         expireWithoutReply();
 
         assertThat(get(backend.release(name, holder))).isFalse();
@@ -59,7 +59,7 @@ class EtcdExpiryTest {
 
     @Test
     @DisplayName("C2: a release returns false if the reply to the expired entry's deletion was lost")
-    void releaseAfterALostReply() {
+    void aReleaseAfterALostDeletionReplyReturnsFalse() {
         expireWithoutReply();
         calls.loseReplies();
 

@@ -46,7 +46,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
 
-/** What the network does to calls, seen by a backend behind a proxy; the fixture's own connections are direct. */
+/** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
 class EtcdFaultTest implements NetworkFaultContract {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();
@@ -86,7 +86,7 @@ class EtcdFaultTest implements NetworkFaultContract {
         return fixture.backend;
     }
 
-    /** In each part of each message. */
+    /** Small enough to cut inside each part of each message. */
     @Override
     public int bytesBetweenCuts() {
         return 61;
@@ -98,7 +98,7 @@ class EtcdFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName("A1: a grant whose reply is lost is an unknown outcome, and gone with its lease time")
+    @DisplayName("A1: a grant with a lost reply has an unknown outcome, and expires after its lease time")
     void lostGrantExpires() {
         String name = name();
         EtcdLockBackend impatient = backend.replyTimeout(Duration.ofMillis(500));
@@ -169,8 +169,8 @@ class EtcdFaultTest implements NetworkFaultContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("F6: a hand-off and a loss that happen while the connection is broken are told afterwards")
-    void signalsGoOnAfterABreak(Cut cut) {
+    @DisplayName("F6: a hand-off and a loss that happen while the connection is broken are signalled afterwards")
+    void deliversMissedSignalsAfterAReconnect(Cut cut) {
         String name = name();
         String lost = name();
         Holder first = holder();
@@ -178,13 +178,13 @@ class EtcdFaultTest implements NetworkFaultContract {
         Holder loser = holder();
         get(fixture.backend.tryAcquire(command(name, first)));
         get(backend.tryAcquire(command(lost, loser)));
-        Sinks.One<Holder> called = Sinks.one();
-        Sinks.One<Holder> told = Sinks.one();
+        Sinks.One<Holder> handOffSignal = Sinks.one();
+        Sinks.One<Holder> lossSignal = Sinks.one();
         Disposable signals = Flux.merge(
                         backend.signals()
                                 .ofType(HandOff.class)
-                                .doOnNext(handOff -> called.tryEmitValue(handOff.holder())),
-                        backend.lossSignals().orElseThrow().losses().doOnNext(told::tryEmitValue))
+                                .doOnNext(handOff -> handOffSignal.tryEmitValue(handOff.holder())),
+                        backend.lossSignals().orElseThrow().losses().doOnNext(lossSignal::tryEmitValue))
                 .subscribe();
         assertThat(get(backend.enqueue(command(name, waiter), CHECK.multipliedBy(60))))
                 .isInstanceOf(Queued.class);
@@ -195,14 +195,14 @@ class EtcdFaultTest implements NetworkFaultContract {
         fixture.endLease(lost);
         proxy.heal();
 
-        assertThat(get(called.asMono())).isEqualTo(waiter);
-        assertThat(get(told.asMono())).isEqualTo(loser);
+        assertThat(get(handOffSignal.asMono())).isEqualTo(waiter);
+        assertThat(get(lossSignal.asMono())).isEqualTo(loser);
         signals.dispose();
     }
 
     @Test
-    @DisplayName("F1: what etcd has compacted while the connection was broken is found at the next check")
-    void compactedMeanwhile() {
+    @DisplayName("F1: a release that etcd has compacted while the connection was broken is found at the next check")
+    void findsACompactedReleaseAtTheNextCheck() {
         String name = name();
         Holder first = holder();
         Holder waiter = holder();
@@ -221,8 +221,8 @@ class EtcdFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they were given back")
-    void cancelledAnywhere() {
+    @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
+    void aCancelAtAnyMomentLeavesNoLock() {
         String name = name();
         List<Holder> holders = Stream.generate(EtcdFixture::holder).limit(500).toList();
         Flux.fromIterable(holders)
@@ -231,8 +231,8 @@ class EtcdFaultTest implements NetworkFaultContract {
                                 .takeUntilOther(Mono.delay(Duration.ofNanos(holder.low() & 0x7fffff))),
                         32)
                 .blockLast(Duration.ofMinutes(2));
-        // what was sent may still arrive; nothing overtakes an answer on the same connection for long
-        await("all are gone", () -> {
+        // a cancelled request may still arrive after its leave, so the leaves are repeated
+        await("all entries are deleted", () -> {
             Flux.fromIterable(holders)
                     .flatMap(holder -> backend.leave(oneOf(name, holder), holder), 32)
                     .blockLast(PATIENCE);
@@ -242,7 +242,7 @@ class EtcdFaultTest implements NetworkFaultContract {
         });
     }
 
-    /** One of sixteen locks. */
+    /** Maps a holder to one of sixteen locks. */
     private static String oneOf(String name, Holder holder) {
         return name + ":" + (holder.high() & 15);
     }

@@ -31,7 +31,7 @@ import java.util.function.BooleanSupplier;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** A backend, and a connection to look at what it stores. */
+/** A backend, and a connection to inspect the stored keys. */
 final class EtcdFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofSeconds(1);
@@ -57,7 +57,7 @@ final class EtcdFixture implements AutoCloseable {
         return channel;
     }
 
-    /** Another client's backend over the same locks. Waits for longer than a busy machine takes. */
+    /** Returns another client's backend on the same locks, with a reply timeout that suits a busy machine. */
     EtcdLockBackend otherBackend() {
         return EtcdLockBackend.create(server.uri()).replyTimeout(PATIENCE);
     }
@@ -80,7 +80,7 @@ final class EtcdFixture implements AutoCloseable {
         return new Renewal(name, holder, LEASE);
     }
 
-    /** The token of a grant; any other answer fails the test. */
+    /** Returns the token of a grant. Any other result fails the test. */
     static long token(AttemptResult result) {
         return ((AttemptResult.Granted) result).token();
     }
@@ -89,7 +89,7 @@ final class EtcdFixture implements AutoCloseable {
         return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
-    /** What is stored of a lock. */
+    /** Returns the stored keys of a lock. */
     List<KeyValue> stored(String name) {
         ByteString prefix = ByteString.copyFromUtf8("lock/" + name);
         return KVGrpc.newBlockingStub(admin)
@@ -113,7 +113,7 @@ final class EtcdFixture implements AutoCloseable {
                         .build());
     }
 
-    /** Lets the server forget all that is past. */
+    /** Compacts the server's history up to the current revision. */
     void compact() {
         KVGrpc.KVBlockingStub keys = KVGrpc.newBlockingStub(admin);
         long now = keys.range(TxnParts.range(ByteString.copyFromUtf8("a"), ByteString.EMPTY))
@@ -129,7 +129,7 @@ final class EtcdFixture implements AutoCloseable {
                 .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
     }
 
-    /** A number that the server counts. */
+    /** Returns the value of one of the server's metrics. */
     long metric(String name) {
         try (InputStream metrics = URI.create(server.uri() + "/metrics").toURL().openStream()) {
             return new String(metrics.readAllBytes(), UTF_8)
@@ -142,13 +142,13 @@ final class EtcdFixture implements AutoCloseable {
         }
     }
 
-    /** Waits until the server says so. */
-    static void await(String what, BooleanSupplier condition) {
+    /** Polls until the condition holds. */
+    static void await(String description, BooleanSupplier condition) {
         Mono.fromSupplier(condition::getAsBoolean)
                 .subscribeOn(Schedulers.boundedElastic())
                 .filter(met -> met)
                 .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + what)))
+                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + description)))
                 .block();
     }
 

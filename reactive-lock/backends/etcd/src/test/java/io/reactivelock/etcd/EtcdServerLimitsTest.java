@@ -45,8 +45,8 @@ class EtcdServerLimitsTest {
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();
 
     @Test
-    @DisplayName("A7: a full server grants nothing for now; leases live on, and are released")
-    void fullServer() {
+    @DisplayName("A7: a full server grants no lock, but still renews and releases leases")
+    void aFullServerStillRenewsAndReleases() {
         try (EtcdServer server = EtcdServer.start("--quota-backend-bytes=1000000");
                 EtcdFixture fixture = new EtcdFixture(server)) {
             Holder holder = holder();
@@ -62,8 +62,9 @@ class EtcdServerLimitsTest {
 
     @Test
     @DisplayName(
-            "A user needs nothing but the keys with its prefix; an old token is replaced, a wrong password is told")
-    void users() {
+            "A user needs rights only on the key prefix; an outdated login token is replaced, and a wrong"
+                    + " password is reported")
+    void logsInWithRightsOnlyOnItsPrefix() {
         try (EtcdServer server = EtcdServer.start("--bcrypt-cost=4");
                 EtcdFixture fixture = new EtcdFixture(server)) {
             ManagedChannel channel = ManagedChannelBuilder.forAddress(server.host(), server.port())
@@ -118,8 +119,8 @@ class EtcdServerLimitsTest {
     }
 
     @Test
-    @DisplayName("TLS, with a certificate that the JVM does not know")
-    void tls() throws Exception {
+    @DisplayName("TLS works with a certificate that the channel trusts, and fails without that trust")
+    void connectsOverTlsOnlyWithATrustedCertificate() throws Exception {
         X509Bundle bundle = new CertificateBuilder()
                 .subject("CN=localhost")
                 .addSanIpAddress("127.0.0.1")

@@ -23,13 +23,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
-/** Answers as of a leader that was stopped and replaced, which a real one gives for a moment only. */
+/** Fakes the replies of a leader that was paused and replaced. A real etcd gives such replies only for a moment. */
 class KeepAliveTest {
     private static final String NAME = "deposed";
 
     @Test
-    @DisplayName("B1: a lease that a deposed leader renewed was not renewed")
-    void doesNotBelieveADeposedLeader() throws IOException {
+    @DisplayName("B1: a renewal by a deposed leader has an unknown outcome")
+    void distrustsARenewalByADeposedLeader() throws IOException {
         assertRenewed(7, 7).expectNext(Set.of(1L)).expectComplete().verify(Duration.ofMinutes(2));
         assertRenewed(7, 8)
                 .expectErrorSatisfies(e -> assertThat(((LockBackendException) e).isOutcomeUnknown())

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class KeyWatchesTest {
-    /** Refuses each call, as etcd does whose user may not log in. */
+    /** Refuses each call, as etcd does if the user may not log in. */
     private static final class Refusing extends Channel {
         final CountDownLatch calls;
 
@@ -56,8 +56,8 @@ class KeyWatchesTest {
     }
 
     @Test
-    @DisplayName("G9: a watch that is refused is asked for again, later and later")
-    void isPatient() throws InterruptedException {
+    @DisplayName("G9: a refused watch is requested again with growing delays")
+    void retriesARefusedWatchWithBackOff() throws InterruptedException {
         Refusing etcd = new Refusing(6);
         KeyWatches watches = new KeyWatches(new EtcdMembers(List.of(etcd), Duration.ofSeconds(1), null));
         long start = System.nanoTime();
