@@ -9,12 +9,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The whole client on Hazelcast. */
+/** Runs the client's contracts on Hazelcast. */
 @Execution(ExecutionMode.CONCURRENT)
 class HazelcastClientContractTest implements LockCancellationContract {
     private static HazelcastInstance client;
 
-    /** The first call makes the CP group, which takes longer than the first leases may last. */
+    /** Warms up, because the first call creates the CP group, which takes longer than the tests' leases last. */
     @BeforeAll
     static void warm() {
         client = HazelcastCluster.shared().client();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Of a client, and of members where they run here. */
+/** Runs the backend's contracts on a client, with a member as the second backend if one runs in this JVM. */
 @Execution(ExecutionMode.CONCURRENT)
 class HazelcastContractTest implements ForeignEntryContract, LockDirectoryContract {
     private static HazelcastInstance client;
@@ -37,7 +37,7 @@ class HazelcastContractTest implements ForeignEntryContract, LockDirectoryContra
                 HazelcastCluster.shared().members().stream().findAny().orElse(client));
     }
 
-    /** A text of somebody else's, one with a holder that is none, and a number. */
+    /** Returns another application's text, a record with an invalid holder, and a number. */
     @Override
     public List<ForeignEntry> foreignEntries(String lockName) {
         IAtomicReference<Object> reference = client.getCPSubsystem()

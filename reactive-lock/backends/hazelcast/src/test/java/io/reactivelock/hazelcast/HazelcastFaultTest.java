@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** What the network does to calls, seen by a client behind a proxy. */
+/** Tests network faults on a client behind a proxy. */
 @Tag("nightly")
 class HazelcastFaultTest implements KilledClientContract {
     private static HazelcastCluster cluster;
@@ -81,14 +81,14 @@ class HazelcastFaultTest implements KilledClientContract {
     @Test
     @Tag("long")
     @Timeout(3_600)
-    @DisplayName("B1, D1: whatever the network does, no two clients hold a lock at a time, and tokens rise")
+    @DisplayName("B1, D1: despite network faults, no two clients hold a lock at once, and tokens rise")
     void excludesInAStorm() {
         new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(10))
                 .expectExclusion(HazelcastFaultTest::connect, proxy::disturb);
     }
 
     @Test
-    @DisplayName("B1, control: where a record is replaced whatever it has become, two clients hold a lock")
+    @DisplayName("B1, control: two clients hold a lock if a record is replaced without a comparison")
     void grantsTwiceWithoutTheComparison() {
         List<String> violations;
         do {
@@ -104,8 +104,8 @@ class HazelcastFaultTest implements KilledClientContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("A2, H6: an acquire whose connection is cut before the reply is one grant and one token")
-    void replyLost(Cut cut) {
+    @DisplayName("A2, H6: an acquire yields one grant and one token if its connection is cut before the reply")
+    void grantsOnceAfterALostReply(Cut cut) {
         String name = name();
         Holder holder = holder();
         get(untilAnswered(backend.ping().thenReturn(true)));
@@ -124,8 +124,8 @@ class HazelcastFaultTest implements KilledClientContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("C3: a release whose reply is lost frees the lock once, says so, and leaves the successor alone")
-    void releaseReplyLost(Cut cut) {
+    @DisplayName("C3: after a lost reply, a release frees the lock once, returns true, and spares the next holder")
+    void releasesOnceAfterALostReply(Cut cut) {
         String name = name();
         Holder first = holder();
         Holder successor = holder();
@@ -144,8 +144,8 @@ class HazelcastFaultTest implements KilledClientContract {
     }
 
     @Test
-    @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they were given back")
-    void cancelledAnywhere() {
+    @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they are compensated")
+    void aCancelAtAnyMomentLeavesNoLock() {
         String name = name();
         List<Holder> holders =
                 Stream.generate(HazelcastFixture::holder).limit(300).toList();
@@ -159,7 +159,7 @@ class HazelcastFaultTest implements KilledClientContract {
         assertThat(token(get(direct.tryAcquire(command(name, holder()))))).isPositive();
     }
 
-    /** Compares with what is there, not with what the client saw. */
+    /** A faulty store that compares with the current record instead of the record that the client read. */
     private static final class OverwritingStore implements RecordStore {
         private final RecordStore records = HazelcastFixture.store(cluster.client());
 

@@ -11,14 +11,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** What the tests ask a backend for. */
+/** Creates backends, holders and commands for the tests. */
 final class HazelcastFixture {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofSeconds(30);
 
     private HazelcastFixture() {}
 
-    /** A backend whose time limit a busy machine does not reach. */
+    /** Returns a backend with a time limit that a busy machine does not reach. */
     static HazelcastLockBackend backend(HazelcastInstance hazelcast) {
         return new HazelcastLockBackend(store(hazelcast));
     }
@@ -41,7 +41,7 @@ final class HazelcastFixture {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
     }
 
-    /** The token of a grant; any other answer fails the test. */
+    /** Returns the token of a grant. Any other result fails the test. */
     static long token(AttemptResult result) {
         return ((AttemptResult.Granted) result).token();
     }
@@ -50,7 +50,7 @@ final class HazelcastFixture {
         return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
-    /** As the client does: the same holder again after a failure that may pass, or after no answer for long. */
+    /** Repeats the call with the same holder after a transient failure or a long silence, as the client does. */
     static <T> Mono<T> untilAnswered(Mono<T> call) {
         return call.timeout(
                         Duration.ofSeconds(5),

@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** Members that die, and those that have no CP subsystem. */
+/** Tests members that die, and members without a CP subsystem. */
 class HazelcastMembersTest {
     @Test
     @DisplayName("D1: a lock stays held when a member is killed; without a majority, the error names the remedy")
-    void survivesAMember() {
+    void survivesTheLossOfOneMember() {
         try (HazelcastCluster cluster = HazelcastCluster.start(3)) {
             HazelcastLockBackend backend = HazelcastFixture.backend(cluster.client());
             String name = name();
@@ -62,7 +62,8 @@ class HazelcastMembersTest {
 
     @Test
     @DisplayName(
-            "D3: the unsafe mode, in which a failover can grant a lock twice, is refused to members and to clients")
+            "D3: the unsafe mode, in which a failover can grant a lock twice, is refused on members and "
+                    + "on clients")
     void refusesTheUnsafeMode() {
         try (HazelcastCluster cluster = HazelcastCluster.start(1)) {
             for (var hazelcast : List.of(cluster.members().get(0), cluster.client())) {
