@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** G1: from the first call on, no thread that must not block is blocked. */
+/** G1: no call blocks a non-blocking thread, including the first call. */
 @Tag("nightly")
 class MongoBlockingTest implements BlockingCanary {
     @Test

@@ -9,10 +9,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The whole client on MongoDB. */
+/** Runs the client's contracts on MongoDB. */
 @Execution(ExecutionMode.CONCURRENT)
 class MongoClientContractTest implements LockCancellationContract {
-    /** The first calls of a JVM take longer than the first leases may last. */
+    /** Warms up, because a JVM's first calls take longer than the tests' leases last. */
     @BeforeAll
     static void warm() {
         try (MongoFixture fixture = new MongoFixture()) {

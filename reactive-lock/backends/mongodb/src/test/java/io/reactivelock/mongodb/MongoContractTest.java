@@ -49,7 +49,7 @@ class MongoContractTest implements ForeignEntryContract, LockNotesContract, Lock
         return MongoRecordListing.RECORDS_PER_STEP + 1;
     }
 
-    /** A document of somebody else's, one with a text for a number, and one with a holder that is none. */
+    /** Returns another application's document, one with text in a numeric field, and one with an invalid holder. */
     @Override
     public List<ForeignEntry> foreignEntries(String lockName) {
         Document mine = new Document("_id", lockName).append("name", "order 42");
@@ -65,7 +65,7 @@ class MongoContractTest implements ForeignEntryContract, LockNotesContract, Lock
 
     @Test
     @DisplayName("G11: under onErrorContinue, a malformed note is an error, not an absent note")
-    void malformedNoteUnderOnErrorContinue() {
+    void reportsAMalformedNoteUnderOnErrorContinue() {
         String name = LockBackendContract.newName();
         LockNotes notes = backend().notes().orElseThrow();
         fixture.put(new Document("_id", new Document("note", name))

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** Three members, of which some are killed, or stopped for longer than the others wait for them. */
+/** Tests three members while some are killed, or paused for longer than the election timeout. */
 @Tag("nightly")
 class MongoFailoverTest implements MovedEndpointContract {
     private static final int MEMBERS = 3;
@@ -106,7 +106,8 @@ class MongoFailoverTest implements MovedEndpointContract {
 
     @Test
     @DisplayName(
-            "D1: a lock outlives the primary, its next token is higher, and without a majority nobody is told yes or no")
+            "D1: a lock outlives the primary, its next token is higher, and an attempt without a majority"
+                    + " fails as transient")
     void outlivesThePrimary() {
         MongoLockBackend backend = connect();
         String name = name();
@@ -136,7 +137,7 @@ class MongoFailoverTest implements MovedEndpointContract {
         backend.close().block(PATIENCE);
     }
 
-    /** Elections take their time on a busy machine. */
+    /** Retries, because elections take time on a busy machine. */
     private static <T> T answer(Mono<T> call) {
         return MongoFixture.get(untilAnswered(call));
     }
@@ -144,13 +145,14 @@ class MongoFailoverTest implements MovedEndpointContract {
     @Test
     @Timeout(3_600)
     @DisplayName(
-            "B1, D1: whatever member dies, or wakes up as the primary that it was, no two clients hold a lock at a time, and tokens rise")
+            "B1, D1: if members die or a paused primary resumes, no two clients hold a lock at once, and "
+                    + "tokens rise")
     void excludesInAStorm() {
         new LockStorm(Duration.ofSeconds(3), Duration.ofMillis(10))
                 .expectExclusion(MongoFailoverTest::connect, MongoFailoverTest::disturbOne);
     }
 
-    /** Most of the time the primary. Another one is elected then, of which it knows nothing until it goes on. */
+    /** Kills or pauses one member, usually the primary. It learns of the following election only when it returns. */
     private static void disturbOne(Random random) {
         int any = random.nextInt(MEMBERS);
         int member = random.nextInt(3) == 0 ? any : servers.primary().orElse(any);

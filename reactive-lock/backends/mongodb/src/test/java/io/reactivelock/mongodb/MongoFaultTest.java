@@ -39,10 +39,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** What the network does to calls, seen by a backend behind a proxy; the fixture's own connections are direct. */
+/** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
 @Tag("nightly")
 class MongoFaultTest implements KilledClientContract {
-    /** After each cut the driver waits half a second before it tries that server again: so not at every byte, but in each message. */
+    /** Cuts inside each message but not at every byte, because the driver waits half a second after each cut. */
     private static final int STEP = 251;
 
     private MongoFixture fixture;
@@ -84,7 +84,7 @@ class MongoFaultTest implements KilledClientContract {
     @Test
     @Tag("long")
     @Timeout(3_600)
-    @DisplayName("B1, D1: whatever the network does, no two clients hold a lock at a time, and tokens rise")
+    @DisplayName("B1, D1: despite network faults, no two clients hold a lock at once, and tokens rise")
     void excludesInAStorm() {
         new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(10)).expectExclusion(this::connect, proxy::disturb);
     }
@@ -103,8 +103,8 @@ class MongoFaultTest implements KilledClientContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("A2, H6: an acquire that is cut anywhere, on its way there or back, is one grant and one token")
-    void cutAnywhere(Cut cut) {
+    @DisplayName("A2, H6: an acquire that is cut anywhere in its request or reply yields one grant and one token")
+    void grantsOnceAfterACutAnywhere(Cut cut) {
         long requests = proxy.requestBytes();
         long replies = proxy.replyBytes();
         acquireOnce();
@@ -135,8 +135,8 @@ class MongoFaultTest implements KilledClientContract {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("C3: a release whose reply is lost frees the lock once, says so, and leaves the successor alone")
-    void releaseReplyLost(Cut cut) {
+    @DisplayName("C3: after a lost reply, a release frees the lock once, returns true, and spares the next holder")
+    void releasesOnceAfterALostReply(Cut cut) {
         String name = name();
         Holder first = holder();
         Holder successor = holder();
@@ -155,8 +155,8 @@ class MongoFaultTest implements KilledClientContract {
     }
 
     @Test
-    @DisplayName("B6: renewals that are cut anywhere tell the truth of every lease")
-    void renewalCutAnywhere() {
+    @DisplayName("B6: renewals that are cut anywhere report the correct result for every lease")
+    void renewsCorrectlyAfterACutAnywhere() {
         String name = name();
         Holder own = holder();
         Holder lost = holder();
@@ -177,8 +177,8 @@ class MongoFaultTest implements KilledClientContract {
     }
 
     @Test
-    @DisplayName("A4: no answer is an unknown outcome, no server a transient failure, and neither lasts for ever")
-    void unreachable() {
+    @DisplayName("A4: a missing reply is unknown, an unreachable server is transient, and neither hangs")
+    void classifiesAMissingReplyAndAnUnreachableServer() {
         String name = name();
         proxy.swallowReplies();
         assertKind(Kind.UNKNOWN, backend.tryAcquire(command(name, holder())));
@@ -199,8 +199,8 @@ class MongoFaultTest implements KilledClientContract {
     }
 
     @Test
-    @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they were given back")
-    void cancelledAnywhere() {
+    @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
+    void aCancelAtAnyMomentLeavesNoLock() {
         String name = name();
         List<Holder> holders = Stream.generate(MongoFixture::holder).limit(300).toList();
         Flux.fromIterable(holders)

@@ -15,7 +15,7 @@ import org.bson.Document;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** A backend, and a client to look at what it stores. */
+/** A backend, and a client to inspect the stored documents. */
 final class MongoFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofSeconds(30);
@@ -26,7 +26,7 @@ final class MongoFixture implements AutoCloseable {
     private final MongoCollection<Document> locks =
             admin.getDatabase("reactive_lock").getCollection("locks");
 
-    /** With time limits that a busy machine does not reach. */
+    /** Returns a backend with time limits that a busy machine does not reach. */
     MongoLockBackend otherBackend() {
         String address = server.connectionString();
         String limits = "serverSelectionTimeoutMS=%1$d&connectTimeoutMS=%1$d&socketTimeoutMS=%1$d"
@@ -48,7 +48,7 @@ final class MongoFixture implements AutoCloseable {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
     }
 
-    /** The token of a grant; any other answer fails the test. */
+    /** Returns the token of a grant. Any other result fails the test. */
     static long token(AttemptResult result) {
         return ((AttemptResult.Granted) result).token();
     }

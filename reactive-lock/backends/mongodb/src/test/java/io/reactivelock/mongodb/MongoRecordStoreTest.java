@@ -29,7 +29,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-/** On a client that is content with one member. */
+/** Uses a client that is configured to read from and write to one member only. */
 class MongoRecordStoreTest implements RecordStoreContract {
     private static final BsonString MAJORITY = new BsonString("majority");
 
@@ -59,7 +59,7 @@ class MongoRecordStoreTest implements RecordStoreContract {
     }
 
     @Test
-    @DisplayName("D3: a majority decides on each write and each read, whatever the client's concerns are")
+    @DisplayName("D3: each write and each read needs a majority, regardless of the client's concerns")
     void asksForAMajority() {
         comparesTheWholeRecord();
         assertThat(sent("insert", "writeConcern")).containsEntry("w", MAJORITY).containsEntry("j", BsonBoolean.TRUE);
@@ -69,7 +69,7 @@ class MongoRecordStoreTest implements RecordStoreContract {
 
     @Test
     @DisplayName("G10: operations on the user's collection have a time limit")
-    void limitsOperations() {
+    void givesOperationsATimeLimit() {
         MongoLockBackend backend =
                 MongoLockBackend.create(client.getDatabase("reactive_lock").getCollection("records"));
         MongoFixture.get(
