@@ -19,12 +19,12 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.core.publisher.Flux;
 
-/** The whole client on the default server: with rings, and where none arrives. */
+/** Runs the client's contracts on the default server, with and without rings. */
 class MySqlClientContractTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
-    /** A call may take long where all tests commit at once on a busy machine. */
+    /** Long, because calls are slow when all tests commit at once on a busy machine. */
     private static final Duration LEASE_TIME = Duration.ofSeconds(4);
 
     private static MySqlFixture fixture;

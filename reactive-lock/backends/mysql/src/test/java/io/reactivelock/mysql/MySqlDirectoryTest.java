@@ -60,7 +60,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O3: a client that has freed the lock earlier cannot take it back from a stand-in")
-    void cheapestStatement() {
+    void anEarlierHolderCannotTakeTheLockFromAStandIn() {
         enqueue(locks, first);
         fixture.release("a", first);
         enqueue(fixture.otherBackend(), holder());
@@ -71,7 +71,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O3, C2: an earlier release of the same holder does not answer for a revoked hand-off")
-    void earlierRelease() {
+    void anEarlierReleaseDoesNotAnswerForARevokedHandOff() {
         for (LockBackend each : both) {
             Holder between = holder();
             enqueue(each, first);
@@ -89,7 +89,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O3: a late release of one revocation leaves a later revocation of the same holder alone")
-    void lateRelease() {
+    void aLateReleaseLeavesALaterRevocationAlone() {
         for (LockBackend each : both) {
             enqueue(each, first);
             ListedHold earlier = revoke(each);
@@ -105,7 +105,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O1, O3: permits show each hold, and a revocation passes on the permits of one")
-    void severalHolds() {
+    void revokesOneOfSeveralHoldsOfPermits() {
         Holder second = holder();
         Holder waiter = holder();
         enqueue(permits, first, new Permits(2, 5));
@@ -128,7 +128,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O3: a holder's new permits can be revoked once the stand-in of its earlier permits has expired")
-    void twoGrantsOfOneHolder() {
+    void revokesNewPermitsOnceTheEarlierStandInHasExpired() {
         enqueue(permits, first, new Permits(1, 2));
         ListedHold earlier = revoke(permits);
         enqueue(permits, first, new Permits(1, 2));
@@ -142,7 +142,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O2: a step that ends within a name reports all its permits, and the next step starts after it")
-    void stepWithinAName() {
+    void aStepNeverSplitsThePermitsOfOneName() {
         int holds = DirectorySql.ROWS_PER_STEP + 1;
         fixture.execute(
                 "INSERT INTO reactive_lock_limit (name, permits) VALUES ('a', 5000), ('b', 1)",
@@ -164,7 +164,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O1: expired holders and waiters are not shown, and an expired grant cannot be revoked")
-    void expired() {
+    void omitsExpiredHoldersAndWaiters() {
         for (LockBackend each : both) {
             Holder dead = holder();
             Holder alive = holder();
@@ -183,7 +183,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O1: the first token dates a grant, unless it is ahead of the server's clock")
-    void age() {
+    void derivesTheAgeOfAGrantFromItsToken() {
         enqueue(locks, first);
         fixture.execute("UPDATE reactive_lock SET token = token - 3600000000, tokens = 1000000000");
         assertThat(inspect(locks).holds().get(0).heldFor()).isBetween(HOUR, HOUR.plus(PATIENCE));
@@ -194,7 +194,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O1, O2: a row that never expires fails its inspection, stays unchanged, and does not end a pass")
-    void endlessRow() {
+    void failsToInspectARowThatNeverExpires() {
         enqueue(locks, first);
         ListedHold hold = inspect(locks).holds().get(0);
         fixture.execute("UPDATE reactive_lock SET held_until = " + Long.MAX_VALUE);
@@ -207,7 +207,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O2: a step over free locks is bounded, and the longest name can be a prefix and a cursor")
-    void freeAndLongNames() {
+    void boundsAStepOverFreeLocksAndAcceptsTheLongestName() {
         String stem = "b".repeat(508);
         fixture.execute(IntStream.range(1_000, 1_000 + DirectorySql.ROWS_PER_STEP)
                 .mapToObj(n -> "('" + stem + n + "')")
@@ -244,7 +244,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O1: an open transaction on the rows delays no read")
-    void openTransaction() throws SQLException {
+    void anOpenTransactionDelaysNoRead() throws SQLException {
         both.forEach(each -> enqueue(each, first));
         try (Connection blocking = fixture.database.connect();
                 Statement statement = blocking.createStatement()) {
@@ -260,7 +260,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("O1, O3: a user with SELECT can inspect and list, and needs the clients' rights to revoke")
-    void rights() {
+    void needsSelectToListAndWriteRightsToRevoke() {
         both.forEach(each -> enqueue(each, first));
 
         for (LockBackend each : withRights("SELECT")) {
@@ -275,7 +275,7 @@ class MySqlDirectoryTest {
 
     @Test
     @DisplayName("G10, G11: a read-only server may be out of date, so reads fail there as writes do")
-    void readOnlyServer() {
+    void failsToReadOnAReadOnlyServer() {
         MYSQL.server().flavour().missingExecutable().ifPresent(Assumptions::abort);
         try (MySqlServer own = MySqlServer.start();
                 MySqlFixture replica = new MySqlFixture(own)) {

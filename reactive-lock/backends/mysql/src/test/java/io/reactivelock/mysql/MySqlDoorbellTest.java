@@ -55,7 +55,7 @@ class MySqlDoorbellTest {
 
     @Test
     @DisplayName("F3: a ring ends the sleep, so the waiters of a listening client never poll")
-    void rings() {
+    void aRingWakesTheListener() {
         // far more hand-offs than the three that would show missing rings
         assertThat(checkIntervalsDuringHandOffs(fixture.backend, 8)).containsOnly(CHECK);
     }

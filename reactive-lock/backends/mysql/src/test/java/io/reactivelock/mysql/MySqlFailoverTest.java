@@ -46,7 +46,8 @@ class MySqlFailoverTest implements MovedEndpointContract {
 
     @Test
     @DisplayName(
-            "H19, G10: a read-only server grants, renews and releases nothing, even for a user who may write there")
+            "H19, G10: a read-only server grants, renews and releases nothing, even for a user with the "
+                    + "right to write there")
     void refusesAReplica() {
         try (MySqlServer server = MySqlServer.start();
                 MySqlFixture fixture = new MySqlFixture(server)) {

@@ -91,7 +91,7 @@ class MySqlFaultTest implements NetworkFaultContract {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @DisplayName("A1, G10: a lost reply is an unknown outcome, and each driver's pool gets its place back")
-    void losesAReply(boolean mariadbDriver) {
+    void reportsALostReplyAsUnknownAndReturnsTheConnection(boolean mariadbDriver) {
         MySqlDatabase far = fixture.database.through(proxy);
         ConnectionPool one =
                 fixture.pool(ConnectionFactories.get(mariadbDriver ? far.r2dbcMariadbUrl() : far.r2dbcMysqlUrl()), 1);
@@ -113,7 +113,7 @@ class MySqlFaultTest implements NetworkFaultContract {
 
     @Test
     @DisplayName("A3, G7: attempts that are cancelled at any moment break no connection, and leave no lock")
-    void cancelledAnywhere() {
+    void aCancelAtAnyMomentLeavesNoLock() {
         List<Holder> holders =
                 Stream.generate(MySqlFixture::holder).limit(2_000).toList();
         Flux.fromIterable(holders)
@@ -148,7 +148,7 @@ class MySqlFaultTest implements NetworkFaultContract {
 
     @Test
     @DisplayName("F6: signals end with an error when their connection ends, and begin again with a recheck")
-    void signalsCut() {
+    void signalsFailOnACutAndRestartWithARecheck() {
         // A listener without a waiter sends nothing, so it would not notice the cut.
         get(fixture.backend.tryAcquire(command("awaited", holder())));
         get(backend.enqueue(command("awaited", holder()), CHECK));

@@ -92,7 +92,7 @@ class MySqlListenerTest {
     @Test
     @Tag("nightly")
     @DisplayName("F8: a client that no ring can reach logs this once")
-    void warnsOnce() throws Exception {
+    void warnsOnceIfNoRingCanArrive() throws Exception {
         List<URL> path = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             path.add(Path.of(entry).toUri().toURL());

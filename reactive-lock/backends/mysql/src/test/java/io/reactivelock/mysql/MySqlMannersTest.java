@@ -53,7 +53,7 @@ class MySqlMannersTest {
 
     @Test
     @DisplayName("G12: a client without a waiter or a lease sends nothing, and its next waiter gets its signal")
-    void fallsSilent() {
+    void anIdleClientSendsNothing() {
         try (TcpProxy proxy = TcpProxy.to(MYSQL.server().host(), MYSQL.server().port())) {
             MySqlLockBackend backend = fixture.backendOn(fixture.database.through(proxy));
             handOff(backend, "a");
@@ -72,7 +72,7 @@ class MySqlMannersTest {
 
     @Test
     @DisplayName("G12: a polling client gets its hand-off without a sleep or a user-level lock")
-    void polls() {
+    void aPollingClientUsesNoSleepOrUserLock() {
         List<String> sent = new CopyOnWriteArrayList<>();
         ConnectionFactory plain = fixture.factory(fixture.database);
         ConnectionFactory recorded = MySqlFixture.factory(

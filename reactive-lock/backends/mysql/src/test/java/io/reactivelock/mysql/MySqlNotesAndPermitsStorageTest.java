@@ -47,7 +47,7 @@ class MySqlNotesAndPermitsStorageTest {
 
     @Test
     @DisplayName("I1: a write deletes the expired notes among the next four names, and a cleanup deletes the rest")
-    void expiredNotes() {
+    void deletesExpiredNotes() {
         List.of("a", "c", "d", "e", "f", "g").forEach(name -> get(notes.write(name, 1, "text", LEASE)));
         fixture.execute("UPDATE reactive_lock_note SET kept_until = 1 WHERE name <> 'd'");
 
@@ -60,7 +60,7 @@ class MySqlNotesAndPermitsStorageTest {
 
     @Test
     @DisplayName("D1, I9: a cleanup keeps a limit that is in use, or whose token is ahead of the clock")
-    void unusedLimits() {
+    void aCleanupKeepsLimitsThatAreStillNeeded() {
         Holder holder = holder();
         List.of("dead", "free", "held").forEach(name -> enqueue(name, holder, 0));
         enqueue("ahead", holder, Long.MAX_VALUE / 2);
@@ -77,7 +77,7 @@ class MySqlNotesAndPermitsStorageTest {
 
     @Test
     @DisplayName("I8: a waiter gets the permits of a holder that a cleanup has deleted")
-    void waiterWithoutHolder() {
+    void aWaiterGetsThePermitsOfADeletedHolder() {
         Holder waiter = holder();
         long earlier = token(enqueue("a", holder(), 0));
         assertThat(enqueue("a", waiter, 0)).isInstanceOf(AttemptResult.Queued.class);
@@ -88,7 +88,7 @@ class MySqlNotesAndPermitsStorageTest {
 
     @Test
     @DisplayName("D1: the holder of the last token can release, and its waiter then gets an error")
-    void lastToken() {
+    void theHolderOfTheLastTokenCanRelease() {
         Holder holder = holder();
         Holder waiter = holder();
         enqueue("a", holder, 0);
@@ -101,7 +101,7 @@ class MySqlNotesAndPermitsStorageTest {
 
     @Test
     @DisplayName("I8: concurrent clients never hold more permits than the limit, and leave no row")
-    void limitUnderLoad() {
+    void concurrentClientsNeverExceedTheLimit() {
         AtomicInteger held = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         List<LockClient> clients = Stream.generate(() -> LockClient.create(fixture.otherBackend()))
@@ -133,7 +133,7 @@ class MySqlNotesAndPermitsStorageTest {
 
     @Test
     @DisplayName("I1, I8: the procedures work in a session with sql_safe_updates")
-    void safeUpdates() {
+    void worksWithSafeUpdates() {
         Holder holder = holder();
         List.of("b", "c").forEach(name -> get(notes.write(name, 1, "text", LEASE)));
         List.of(holder, holder(), holder(), holder()).forEach(each -> enqueue("a", each, 0));

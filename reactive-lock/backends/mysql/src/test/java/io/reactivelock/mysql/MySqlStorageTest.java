@@ -55,7 +55,7 @@ class MySqlStorageTest {
 
     @Test
     @DisplayName("H17: names that a collation would equate, or that look like SQL, are different locks")
-    void comparesBytes() {
+    void comparesNamesAsBytes() {
         List<String> names =
                 List.of("order", "ORDER", "order ", "ördér", "o'; --", "o\\", "?", "😀", "😁", "é".repeat(256));
 
@@ -116,7 +116,7 @@ class MySqlStorageTest {
 
     @Test
     @DisplayName("empty notes and prefixes work in a session that takes an empty string for NULL")
-    void emptyStrings() {
+    void worksIfTheSessionTreatsEmptyStringsAsNull() {
         String mode = "SET sql_mode = 'STRICT_ALL_TABLES' /*M! , sql_mode = 'EMPTY_STRING_IS_NULL' */";
         try (MySqlFixture odd = new MySqlFixture(MYSQL.server(), MySqlFixture.DRIVER, mode)) {
             LockNotes notes = odd.backend.notes().orElseThrow();
@@ -205,7 +205,8 @@ class MySqlStorageTest {
     }
 
     @Test
-    @DisplayName("D11: the backend deletes the unused names of a prefix in steps, and a sweep those of all prefixes")
+    @DisplayName("D11: the backend deletes the unused names of one prefix in steps, and a sweep deletes the unused "
+            + "names of all")
     void forgetsUnusedNames() {
         fixture.tryAcquire("a:held", holder());
         Holder holder = holder();
@@ -228,7 +229,7 @@ class MySqlStorageTest {
 
     @Test
     @DisplayName("D5: clean deletes unused rows and the rows of dead clients, and keeps a token that is ahead")
-    void cleans() {
+    void cleanDeletesUnusedRowsAndKeepsATokenThatIsAhead() {
         fixture.tryAcquire("held", holder());
         fixture.enqueue("held", holder());
         Holder holder = holder();

@@ -45,7 +45,7 @@ class MySqlWaitQueueTest {
 
     @Test
     @DisplayName("F3: a release passes silent waiters and waiters without tokens, and removes them")
-    void dropsTheSilent() {
+    void aReleaseSkipsAndDeletesSilentWaiters() {
         Holder owner = holder();
         Holder silent = holder();
         Holder alive = holder();
@@ -93,7 +93,7 @@ class MySqlWaitQueueTest {
 
     @Test
     @DisplayName("F1: a waiter further back asks less often, and an emptied queue restores the plain statements")
-    void asksLessFurtherBack() {
+    void aWaiterFurtherBackChecksLessOften() {
         fixture.enqueue("a", holder());
         List<Holder> waiters = Stream.generate(MySqlFixture::holder).limit(17).toList();
         List<Duration> intervals = waiters.stream()
@@ -108,8 +108,8 @@ class MySqlWaitQueueTest {
     }
 
     @Test
-    @DisplayName("a lock whose row was deleted by hand is free, and its waiters can enqueue again")
-    void deletedByHand() {
+    @DisplayName("deleting a lock's row by hand frees the lock, and its waiters can enqueue again")
+    void deletingTheRowFreesTheLock() {
         Holder waiter = holder();
         Holder next = holder();
         fixture.enqueue("a", holder());
@@ -124,7 +124,7 @@ class MySqlWaitQueueTest {
 
     @Test
     @DisplayName("B6: a batch of several statements renews each running lease, and reports each lost one")
-    void renewsMany() {
+    void renewsABatchAndReportsEachLostLease() {
         List<Renewal> renewals = IntStream.rangeClosed(0, BatchRenewal.PER_STATEMENT)
                 .mapToObj(i -> renewal("n" + i, holder()))
                 .toList();
