@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
-/** Connections that do not show what they are, as those of a proxy that knows R2DBC alone. */
+/** Hides the driver's connection type behind a proxy that implements only the R2DBC interface. */
 record Opaque(ConnectionFactory factory, Consumer<Method> onCall) implements ConnectionFactory {
     Opaque(ConnectionFactory factory) {
         this(factory, method -> {});

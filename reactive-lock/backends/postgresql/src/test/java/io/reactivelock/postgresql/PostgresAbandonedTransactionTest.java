@@ -23,11 +23,11 @@ class PostgresAbandonedTransactionTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    /** A pool takes a connection back as it is where somebody cancelled while a BEGIN was on its way. */
+    /** A pool takes a connection back with an open transaction if its user cancelled while a BEGIN was in flight. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @DisplayName("a grant is committed, also where its connection came with somebody else's transaction open")
-    void isCommitted(boolean answeredBefore) {
+    @DisplayName("a grant is committed even if its connection had another user's transaction open")
+    void commitsAGrantOnAConnectionWithAnOpenTransaction(boolean answeredBefore) {
         try (PostgresFixture fixture = new PostgresFixture(POSTGRES.server());
                 TcpProxy proxy =
                         TcpProxy.to(POSTGRES.server().host(), POSTGRES.server().port())) {

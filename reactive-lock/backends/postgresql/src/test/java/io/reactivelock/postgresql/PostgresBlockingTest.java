@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** G1: from the first call on, no thread that must not block is blocked: the caller's, or the driver's. */
+/** G1: no call blocks the caller's or the driver's thread, including the first call. */
 class PostgresBlockingTest implements BlockingCanary {
     @Test
-    @DisplayName("G1: nothing blocks, on a pool or on its own connection")
+    @DisplayName("G1: nothing blocks, on the pool or on the dedicated connection")
     void nothingBlocks() {
         try (PostgresServer server = PostgresServer.start();
                 PostgresFixture fixture = new PostgresFixture(server)) {

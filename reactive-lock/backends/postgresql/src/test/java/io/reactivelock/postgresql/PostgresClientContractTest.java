@@ -13,12 +13,12 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.core.publisher.Flux;
 
-/** The whole client on PostgreSQL: with notifications, and where none arrives. */
+/** Runs the client's contracts on PostgreSQL, with and without notifications. */
 class PostgresClientContractTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    /** A call may take long where all tests commit at once on a busy machine. */
+    /** Long, because calls are slow when all tests commit at once on a busy machine. */
     private static final Duration LEASE_TIME = Duration.ofSeconds(4);
 
     private static PostgresFixture fixture;
@@ -26,7 +26,7 @@ class PostgresClientContractTest {
     @BeforeAll
     static void open() {
         fixture = new PostgresFixture(POSTGRES.server());
-        // connects: else the first leases are over before all tests have their connections
+        // warms up the pool, or the first leases would expire while the tests still wait for connections
         Flux.range(0, 16)
                 .flatMap(
                         i -> fixture.backend.tryAcquire(PostgresFixture.command("warm" + i, PostgresFixture.holder())),

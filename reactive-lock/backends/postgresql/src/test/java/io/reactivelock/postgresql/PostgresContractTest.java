@@ -64,7 +64,7 @@ class PostgresContractTest
         return Duration.ofSeconds(2);
     }
 
-    /** A row that is held for ever, which no client asks for: somebody locked it by hand. */
+    /** Rows that never expire. No client writes such a row, but an operator may lock one by hand. */
     @Override
     public List<ForeignEntry> foreignEntries(String lockName) {
         return List.of(

@@ -53,7 +53,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O3: a revocation works on a released schema, and its functions respect the stand-in")
-    void releasedSchema() throws IOException {
+    void revokesOnAReleasedSchema() throws IOException {
         fixture.execute("DROP SCHEMA " + fixture.schema + " CASCADE; CREATE SCHEMA " + fixture.schema);
         try (InputStream sql = getClass().getResourceAsStream("/released/reactive_lock-a3dccaf.sql")) {
             fixture.execute(new String(Objects.requireNonNull(sql).readAllBytes(), UTF_8));
@@ -79,7 +79,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O3: a client that has freed the lock earlier cannot take it back from a stand-in")
-    void cheapestStatement() {
+    void anEarlierHolderCannotTakeTheLockFromAStandIn() {
         enqueue(locks, first);
         fixture.release("a", first);
         enqueue(fixture.otherBackend(), holder());
@@ -90,7 +90,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O3, C2: an earlier release of the same holder does not answer for a revoked hand-off")
-    void earlierRelease() {
+    void anEarlierReleaseDoesNotAnswerForARevokedHandOff() {
         for (LockBackend each : both) {
             Holder between = holder();
             enqueue(each, first);
@@ -108,7 +108,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O3: a late release of one revocation leaves a later revocation of the same holder alone")
-    void lateRelease() {
+    void aLateReleaseLeavesALaterRevocationAlone() {
         for (LockBackend each : both) {
             enqueue(each, first);
             ListedHold earlier = revoke(each);
@@ -124,7 +124,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O1, O3: permits show each hold, and a revocation passes on the permits of one")
-    void severalHolds() {
+    void revokesOneOfSeveralHoldsOfPermits() {
         Holder second = holder();
         Holder waiter = holder();
         enqueue(permits, first, new Permits(2, 5));
@@ -147,7 +147,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O3: a holder's new permits can be revoked once the stand-in of its earlier permits has expired")
-    void twoGrantsOfOneHolder() {
+    void revokesNewPermitsOnceTheEarlierStandInHasExpired() {
         enqueue(permits, first, new Permits(1, 2));
         ListedHold earlier = revoke(permits);
         enqueue(permits, first, new Permits(1, 2));
@@ -161,7 +161,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O2: a step that ends within a name reports all its permits, and the next step starts after it")
-    void stepWithinAName() {
+    void aStepNeverSplitsThePermitsOfOneName() {
         int holds = DirectorySql.ROWS_PER_STEP + 1;
         fixture.execute("INSERT INTO reactive_lock_limit (name, permits) VALUES ('a', 5000), ('b', 1);"
                 + " INSERT INTO reactive_lock_permit (holder, name, permits, token, ends) SELECT gen_random_uuid(),"
@@ -178,7 +178,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O1: expired holders and waiters are not shown, and an expired grant cannot be revoked")
-    void expired() {
+    void omitsExpiredHoldersAndWaiters() {
         for (LockBackend each : both) {
             Holder dead = holder();
             Holder alive = holder();
@@ -197,7 +197,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O2: names keep the characters that separate the fields of a reply")
-    void oddNames() {
+    void listsNamesWithSeparatorCharacters() {
         List<String> names = List.of(" a  b ", "\"", "NULL", "\\\",\\", "{,}");
         names.forEach(name -> get(locks.tryAcquire(new AcquireCommand(name, holder(), HOUR, 0, 1))));
 
@@ -206,7 +206,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O1: the first token dates a grant, unless it is ahead of the server's clock")
-    void age() {
+    void derivesTheAgeOfAGrantFromItsToken() {
         enqueue(locks, first);
         fixture.execute("UPDATE reactive_lock SET token = token - 3600000000, tokens = 1000000000");
         assertThat(inspect(locks).holds().get(0).heldFor()).isBetween(HOUR, HOUR.plus(PATIENCE));
@@ -217,7 +217,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O1, O2: a row that never expires fails its inspection, stays unchanged, and does not end a pass")
-    void endlessRow() {
+    void failsToInspectARowThatNeverExpires() {
         enqueue(locks, first);
         ListedHold hold = inspect(locks).holds().get(0);
         fixture.execute("UPDATE reactive_lock SET held_until = 'infinity'");
@@ -230,7 +230,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O3: an open transaction on the rows delays no read, and ends a write as a transient failure")
-    void openTransaction() {
+    void anOpenTransactionFailsWritesButDelaysNoRead() {
         both.forEach(each -> enqueue(each, first));
         List<ListedHold> holds = both.stream().map(this::revoke).toList();
         Connection blocking = get(Mono.from(fixture.factory().create()));
@@ -256,7 +256,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("O1, O3: a role with SELECT can inspect and list, and needs the clients' rights to revoke")
-    void rights() {
+    void needsSelectToListAndWriteRightsToRevoke() {
         String role = fixture.schema + "_operator";
         String tables = " ON reactive_lock, reactive_lock_waiter, reactive_lock_limit, reactive_lock_permit TO " + role;
         fixture.execute("CREATE ROLE " + role + "; GRANT USAGE ON SCHEMA " + fixture.schema + " TO " + role
@@ -278,7 +278,7 @@ class PostgresDirectoryTest {
 
     @Test
     @DisplayName("G10, G11: a read-only server may be out of date, so reads fail there as writes do")
-    void readOnlyServer() {
+    void failsToReadOnAReadOnlyServer() {
         for (LockBackend each : with("default_transaction_read_only", "on")) {
             fails(directory(each).inspect("a").onErrorContinue((e, value) -> {}), Kind.TRANSIENT, "primary");
             fails(directory(each).listing().orElseThrow().list("", null), Kind.TRANSIENT, "primary");

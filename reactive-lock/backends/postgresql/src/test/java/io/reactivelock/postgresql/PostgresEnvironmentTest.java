@@ -35,7 +35,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** Databases as they are found: with few rights, with settings of their own, used up, restarted. */
+/** Tests the backend under real conditions: few rights, custom settings, an exhausted pool, a restart. */
 class PostgresEnvironmentTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -53,8 +53,8 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName("many that start at once create one schema, and change no lock that is there")
-    void schemaByMany() {
+    @DisplayName("concurrent clients create one schema, and keep the existing locks")
+    void concurrentSchemaCreationKeepsExistingLocks() {
         Holder holder = holder();
         fixture.tryAcquire("a", holder);
         fixture.execute("DROP FUNCTION reactive_lock_renew");
@@ -67,7 +67,7 @@ class PostgresEnvironmentTest {
 
     @Test
     @DisplayName("a new schema has the functions that released clients call")
-    void releasedNames() {
+    void hasTheFunctionsThatReleasedClientsCall() {
         Holder holder = holder();
         String own = "('a', '" + holder + "'";
         String renewal = "renew('{a}', '{" + holder + "}', '{600000}')";
@@ -85,8 +85,8 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName("a user with these rights alone can do all; one without is told so for good")
-    void fewRights() {
+    @DisplayName("a user with these rights alone can do everything; a user without them gets a permanent failure")
+    void needsOnlyTheDocumentedRights() {
         String role = fixture.schema + "_user";
         fixture.execute("CREATE ROLE " + role);
         PostgresLockBackend backend = with(Map.of("role", role));
@@ -114,8 +114,8 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName("where transactions are serializable by default, attempts that meet are answered, and none fails")
-    void serializable() {
+    @DisplayName("concurrent attempts do not fail if transactions are serializable by default")
+    void answersConcurrentAttemptsUnderASerializableDefault() {
         PostgresLockBackend backend = with(Map.of("default_transaction_isolation", "serializable"));
         for (int round = 0; round < 5; round++) {
             List<Holder> winners = get(Flux.range(0, 16)
@@ -136,7 +136,7 @@ class PostgresEnvironmentTest {
 
     @Test
     @DisplayName("A4, A7: under a serializable default, a failure inside the call's own transaction keeps its kind")
-    void failureInOwnTransaction() {
+    void keepsTheKindOfAFailureInItsOwnTransaction() {
         PostgresLockBackend backend = with(Map.of("default_transaction_isolation", "serializable"));
         fixture.execute("CREATE FUNCTION die() RETURNS trigger LANGUAGE plpgsql AS"
                 + " $$ BEGIN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60); RETURN NEW; END $$;"
@@ -170,7 +170,7 @@ class PostgresEnvironmentTest {
 
     @Test
     @DisplayName("an overload with other argument types does not replace a function")
-    void overloads() {
+    void ignoresOverloadsOfItsFunctions() {
         for (String overload : List.of(
                 "acquire(text, uuid, int8, int8, text, int8, int4, int4, oid) RETURNS int8[]",
                 "acquire(text, text, text, text, text, text, int8, int4, oid) RETURNS int8[]",
@@ -187,7 +187,7 @@ class PostgresEnvironmentTest {
 
     @Test
     @DisplayName("A7: a subscriber's onErrorContinue skips no error of the server")
-    void errorsUnderOnErrorContinue() {
+    void onErrorContinueSkipsNoServerError() {
         fixture.execute("DROP FUNCTION reactive_lock_leave_2");
 
         assertFailure(
@@ -195,8 +195,8 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName("a wait that the role's time-out ends is a transient failure")
-    void timeouts() {
+    @DisplayName("a wait that exceeds the role's timeout is a transient failure")
+    void reportsAServerTimeoutAsTransient() {
         fixture.tryAcquire("a", holder());
         Connection blocking = get(Mono.from(fixture.factory().create()));
         Mono.from(blocking.beginTransaction())
@@ -214,8 +214,8 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName("what only reads refuses locks, and says why")
-    void readOnly() {
+    @DisplayName("a read-only session refuses locks, and the error says why")
+    void explainsAReadOnlySession() {
         PostgresLockBackend backend = with(Map.of("default_transaction_read_only", "on"));
         assertFailure(backend.tryAcquire(command("a", holder())), Kind.TRANSIENT, "primary");
         backend.close().block(PATIENCE);
@@ -223,8 +223,8 @@ class PostgresEnvironmentTest {
 
     @Test
     @DisplayName(
-            "B8: where the application has used up the pool, leases are renewed, and attempts are told why they wait")
-    void poolUsedUp() {
+            "B8: with an exhausted pool, leases are still renewed, and attempts fail with the reason")
+    void renewsLeasesWhileThePoolIsExhausted() {
         ConnectionPool pool = PostgresFixture.pool(fixture.factory(), 1);
         PostgresLockBackend backend = PostgresLockBackend.create(pool).replyTimeout(PATIENCE);
         Holder holder = holder();
@@ -247,7 +247,7 @@ class PostgresEnvironmentTest {
 
     @Test
     @DisplayName("a warning that is not about a standby does not fail a call")
-    void otherWarning() {
+    void ignoresAnUnrelatedWarning() {
         fixture.execute("CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS"
                 + " $$ BEGIN RAISE WARNING 'audited'; RETURN NEW; END $$;"
                 + " CREATE TRIGGER warn AFTER INSERT OR UPDATE ON reactive_lock FOR EACH ROW EXECUTE FUNCTION warn()");
@@ -261,7 +261,7 @@ class PostgresEnvironmentTest {
 
     @Test
     @DisplayName("G10: a connection that only listens is replaced after its session became read-only")
-    void demotedListener() {
+    void replacesAListeningConnectionThatBecameReadOnly() {
         PostgresConnections connections = new PostgresConnections(fixture.pool, fixture.factory(), PATIENCE);
         PostgresSignals signals = new PostgresSignals(connections, fixture.schema, PATIENCE, Duration.ofMillis(10));
         get(connections.onDedicated(
@@ -277,8 +277,8 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName("A3, G7: who stops waiting for a connection takes no lock, and keeps no connection")
-    void cancelledWait() {
+    @DisplayName("A3, G7: an attempt that is cancelled while it waits for the pool takes no lock and no connection")
+    void aCancelledWaitForAConnectionTakesNoLock() {
         ConnectionPool pool = PostgresFixture.pool(fixture.factory(), 1);
         PostgresLockBackend backend = PostgresLockBackend.create(pool).replyTimeout(PATIENCE);
         Connection used = get(pool.create());
@@ -293,8 +293,8 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName("a server that crashes and comes again has kept the leases; calls meanwhile may be repeated")
-    void restart() {
+    @DisplayName("leases survive a server crash, and calls during the restart can be repeated")
+    void keepsLeasesAcrossACrash() {
         try (PostgresServer server = PostgresServer.start();
                 PostgresFixture other = new PostgresFixture(server)) {
             Holder holder = holder();
@@ -311,16 +311,16 @@ class PostgresEnvironmentTest {
                     .isInstanceOf(RenewalResult.Renewed.class);
             assertThat(PostgresFixture.token(other.tryAcquire("a", holder))).isEqualTo(token);
             assertThat(other.release("a", holder)).isTrue();
-            // who waited before has to ask again, and is not in the way of others
+            // the earlier waiter must enqueue again, and does not block other clients
             assertThat(other.tryAcquire("a", holder())).isInstanceOf(Granted.class);
             PostgresFixture.await(
-                    "the connections of the test's own are new",
+                    "the fixture has reconnected",
                     () -> other.query("SELECT 1").equals("1"));
         }
     }
 
     @Test
-    @DisplayName("D11: the backend deletes the unused names of a prefix, and a sweep those of all prefixes")
+    @DisplayName("D11: the backend deletes the unused names of one prefix, and a sweep deletes the unused names of all")
     void forgetsUnusedNames() {
         Holder holder = holder();
         fixture.tryAcquire("a:held", holder);
@@ -341,8 +341,8 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName("D5: rows of names that nobody uses go, and their tokens go on rising")
-    void clean() {
+    @DisplayName("D5: rows of unused names are deleted, and their tokens keep rising")
+    void cleanDeletesUnusedRowsAndTokensKeepRising() {
         Holder holder = holder();
         long last = 0;
         for (String name : List.of("old", "ahead", "held", "young")) {
@@ -365,7 +365,7 @@ class PostgresEnvironmentTest {
 
     @Test
     @DisplayName("O7: a new note deletes its expired neighbours, and clean deletes the other expired notes")
-    void expiredNotes() {
+    void deletesExpiredNotes() {
         String names = "SELECT string_agg(name, ' ' ORDER BY name) FROM reactive_lock_note";
         fixture.execute("INSERT INTO reactive_lock_note SELECT name, 1, now(),"
                 + " now() + CASE name WHEN 'd' THEN interval '1 hour' ELSE interval '-1 hour' END, ''"

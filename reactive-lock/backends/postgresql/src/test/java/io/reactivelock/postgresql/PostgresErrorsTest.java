@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A7: what each SQLSTATE leaves open. */
+/** A7: checks the kind of failure that each SQLSTATE maps to. */
 class PostgresErrorsTest {
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({
@@ -34,34 +34,34 @@ class PostgresErrorsTest {
         "RL001, PERMANENT",
         "RL002, PERMANENT"
     })
-    void ofStatement(String state, Kind kind) {
+    void classifiesAStatementErrorBySqlState(String state, Kind kind) {
         assertThat(PostgresErrors.ofStatement("a", answer(state)).kind()).isEqualTo(kind);
     }
 
     @Test
-    @DisplayName("A4: an error that is none of the server's leaves the outcome open")
-    void unknown() {
+    @DisplayName("A4: an error that is not from the server has an unknown outcome")
+    void classifiesAnyOtherErrorAsUnknown() {
         assertThat(PostgresErrors.ofStatement("a", new IllegalStateException()).kind())
                 .isEqualTo(Kind.UNKNOWN);
     }
 
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({"08001, TRANSIENT", "57P03, TRANSIENT", "53300, TRANSIENT", "28P01, PERMANENT", "3D000, PERMANENT"})
-    void ofConnecting(String state, Kind kind) {
+    void classifiesAConnectErrorBySqlState(String state, Kind kind) {
         assertThat(PostgresErrors.ofConnecting("a", answer(state)).kind()).isEqualTo(kind);
     }
 
     @Test
-    @DisplayName("a backend that was closed stays so")
-    void closed() {
+    @DisplayName("a closed backend is a permanent failure")
+    void classifiesAClosedBackendAsPermanent() {
         assertThat(PostgresErrors.ofConnecting("a", new RejectedExecutionException())
                         .kind())
                 .isEqualTo(Kind.PERMANENT);
     }
 
     @Test
-    @DisplayName("a message tells the reason and what to look at, and no lock where there is none")
-    void messages() {
+    @DisplayName("a message gives the reason and a hint, and names a lock only if there is one")
+    void messagesGiveTheReasonAndAHint() {
         assertThat(PostgresErrors.ofConnecting("order:42", answer("28P01")))
                 .hasMessage("lock 'order:42': cannot connect to PostgreSQL; check the user and the password (words)");
         assertThat(PostgresErrors.ofConnecting(BackendCall.NO_LOCK, answer("08001")))

@@ -36,7 +36,7 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** Leases after the server that kept them is gone, on the standby that took over. */
+/** Checks leases on a standby that has taken over from the failed primary. */
 @Tag("long")
 class PostgresFailoverTest {
     private static final long HOUR = 3_600;
@@ -56,8 +56,8 @@ class PostgresFailoverTest {
     }
 
     @Test
-    @DisplayName("a synchronous standby that took over keeps each lease; what it had not confirmed was not granted")
-    void synchronous() {
+    @DisplayName("a promoted synchronous standby keeps each lease, and an unconfirmed attempt is not granted")
+    void aSynchronousStandbyKeepsEachLease() {
         try (PostgresCopy standby = following()) {
             fixture.execute("ALTER ROLE CURRENT_USER SET synchronous_commit = 'on'");
             awaitStandby("sync_state = 'sync'");
@@ -81,9 +81,9 @@ class PostgresFailoverTest {
 
     @Test
     @DisplayName(
-            "a synchronous standby whose clock is behind keeps a lease for longer, and one whose clock is ahead may grant its"
-                    + " lock again; tokens rise both ways")
-    void anotherClock() {
+            "a standby's clock lengthens a lease if it is behind and may end it if it is ahead; tokens "
+                    + "rise in both cases")
+    void tokensRiseOnAStandbyWithAnotherClock() {
         try (PostgresCopy standby = following()) {
             fixture.execute("ALTER ROLE CURRENT_USER SET synchronous_commit = 'on'");
             awaitStandby("sync_state = 'sync'");
@@ -111,7 +111,7 @@ class PostgresFailoverTest {
                         .equals("true"));
     }
 
-    /** As far as locks can tell: what is stored of the time, tokens among it, moves the other way. */
+    /** Simulates a step of the standby's clock by moving the stored times and tokens in the opposite direction. */
     private void setClock(PostgresCopy standby, long seconds) {
         Mono.usingWhen(
                         factory(standby).create(),
@@ -130,7 +130,7 @@ class PostgresFailoverTest {
 
     @Test
     @DisplayName("an asynchronous standby may grant a lock that is held, with a higher token, as consistency() says")
-    void asynchronous() {
+    void anAsynchronousStandbyMayGrantAHeldLock() {
         try (PostgresCopy standby = following()) {
             assertFailure(PostgresLockBackend.create(factory(standby)).replyTimeout(PATIENCE), "a", Kind.TRANSIENT);
             proxy.swallowReplies();
@@ -197,7 +197,7 @@ class PostgresFailoverTest {
                         .equals("1"));
     }
 
-    /** Cut off from each other, so that what has not come yet never will. */
+    /** Cuts the replication before the promotion, so that the standby never gets the missing changes. */
     private PostgresLockBackend failOverTo(PostgresCopy standby) {
         proxy.close();
         standby.promote();

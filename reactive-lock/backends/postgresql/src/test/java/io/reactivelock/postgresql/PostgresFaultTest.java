@@ -36,7 +36,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** What the network does to statements, seen by a backend behind a proxy; the fixture's own connections are direct. */
+/** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
 @Tag("long")
 class PostgresFaultTest implements NetworkFaultContract {
     @RegisterExtension
@@ -60,7 +60,7 @@ class PostgresFaultTest implements NetworkFaultContract {
     void close() {
         proxy.heal();
         backend.close().block(PATIENCE);
-        await("each connection is back", () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
+        await("all connections are back in the pool", () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
         pool.close().block(PATIENCE);
         proxy.close();
         fixture.close();
@@ -81,14 +81,14 @@ class PostgresFaultTest implements NetworkFaultContract {
         return fixture.backend;
     }
 
-    /** In each part of each message. */
+    /** Small enough to cut inside each part of each message. */
     @Override
     public int bytesBetweenCuts() {
         return 11;
     }
 
     @Test
-    @DisplayName("A1: a grant whose reply is lost is an unknown outcome, and gone with its lease time")
+    @DisplayName("A1: a grant with a lost reply has an unknown outcome, and expires after its lease time")
     void lostGrantExpires() {
         PostgresLockBackend impatient = backend.replyTimeout(Duration.ofMillis(500));
         proxy.swallowReplies();
@@ -106,8 +106,8 @@ class PostgresFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they were given back")
-    void cancelledAnywhere() {
+    @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
+    void aCancelAtAnyMomentLeavesNoLock() {
         List<Holder> holders =
                 Stream.generate(PostgresFixture::holder).limit(2_000).toList();
         Flux.fromIterable(holders)
@@ -116,8 +116,8 @@ class PostgresFaultTest implements NetworkFaultContract {
                                 .takeUntilOther(cancelOf(holder)),
                         32)
                 .blockLast(Duration.ofMinutes(2));
-        // as the client does, which awaits the attempt before it compensates
-        await("nothing is on its way", () -> {
+        // the client also awaits an attempt before it compensates
+        await("no call is in flight", () -> {
             PoolMetrics metrics = pool.getMetrics().orElseThrow();
             return metrics.pendingAcquireSize() == 0 && metrics.idleSize() == metrics.allocatedSize();
         });
@@ -132,7 +132,9 @@ class PostgresFaultTest implements NetworkFaultContract {
         assertThat(fixture.query("SELECT count(*) > 10 FROM reactive_lock")).isEqualTo("true");
     }
 
-    /** At any moment within 4 ms. One in eight is answered, so that a slow machine sends some, too. */
+    /**
+     * Cancels at a random moment within 4 ms. One attempt in eight is never cancelled, so a slow machine sends some.
+     */
     private static Mono<Long> cancelOf(Holder holder) {
         return (holder.high() >> 6 & 7) == 0 ? Mono.never() : Mono.delay(Duration.ofNanos(holder.low() & 0x3fffff));
     }
@@ -142,8 +144,8 @@ class PostgresFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName("B6, G9: a server that accepts a connection and says nothing costs the renewals that attempt only")
-    void silentWhileConnecting() {
+    @DisplayName("B6, G9: a server that accepts a connection and stays silent fails only that renewal")
+    void renewsAgainAfterASilentConnect() {
         PostgresLockBackend impatient = PostgresLockBackend.create(
                         pool, fixture.factory(proxy.host(), proxy.port(), Map.of()))
                 .replyTimeout(Duration.ofSeconds(2));
@@ -162,8 +164,8 @@ class PostgresFaultTest implements NetworkFaultContract {
     }
 
     @Test
-    @DisplayName("F6: signals whose connection ends, end with an error, and begin anew with a recheck")
-    void signalsCut() {
+    @DisplayName("F6: signals fail when their connection ends, and a new subscription starts with a recheck")
+    void signalsFailOnACutAndRestartWithARecheck() {
         for (Cut cut : Cut.values()) {
             StepVerifier.create(backend.signals())
                     .expectNext(new WaitSignal.Recheck())

@@ -22,7 +22,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** A backend with a schema of its own, and a connection to look at what it stores. */
+/** A backend with its own schema, and a connection to inspect the stored rows. */
 final class PostgresFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofSeconds(1);
@@ -43,7 +43,7 @@ final class PostgresFixture implements AutoCloseable {
         backend.createSchema().block(PATIENCE);
     }
 
-    /** Another client's backend over the same locks. Waits for longer than a busy machine takes. */
+    /** Returns another client's backend on the same locks, with a reply timeout that suits a busy machine. */
     PostgresLockBackend otherBackend() {
         return PostgresLockBackend.create(pool).replyTimeout(PATIENCE);
     }
@@ -52,7 +52,7 @@ final class PostgresFixture implements AutoCloseable {
         return factory(server.host(), server.port(), Map.of());
     }
 
-    /** By another way, and with options of the driver. */
+    /** Returns a factory for the given address and driver options. */
     ConnectionFactory factory(String host, int port, Map<String, Object> driver) {
         ConnectionFactoryOptions.Builder options = ConnectionFactoryOptions.parse(server.r2dbcUrl())
                 .mutate()
@@ -97,7 +97,7 @@ final class PostgresFixture implements AutoCloseable {
         return get(backend.release(name, holder));
     }
 
-    /** The token of a grant; any other answer fails the test. */
+    /** Returns the token of a grant. Any other result fails the test. */
     static long token(AttemptResult result) {
         return ((AttemptResult.Granted) result).token();
     }
@@ -106,7 +106,7 @@ final class PostgresFixture implements AutoCloseable {
         return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
-    /** Runs SQL on a connection of the test's own. */
+    /** Runs SQL on the fixture's own connection. */
     void execute(String sql) {
         Mono.usingWhen(
                         admin.create(),
@@ -117,7 +117,7 @@ final class PostgresFixture implements AutoCloseable {
                 .block(PATIENCE);
     }
 
-    /** The first value that a query answers, as text; "" where there is none. */
+    /** Returns the first value of a query as text, or "" if it has no row. */
     String query(String sql) {
         return get(Mono.usingWhen(
                 admin.create(),
@@ -128,13 +128,13 @@ final class PostgresFixture implements AutoCloseable {
                 Connection::close));
     }
 
-    /** Waits until the server says so. */
-    static void await(String what, BooleanSupplier condition) {
+    /** Polls until the condition holds. */
+    static void await(String description, BooleanSupplier condition) {
         Mono.fromSupplier(condition::getAsBoolean)
                 .subscribeOn(Schedulers.boundedElastic())
                 .filter(met -> met)
                 .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + what)))
+                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + description)))
                 .block();
     }
 

@@ -44,7 +44,7 @@ class PostgresMillionLocksTest {
 
     @Test
     @DisplayName("O2: steps stay short among many free rows, even without statistics")
-    void mostlyFree() {
+    void stepsStayShortAmongFreeRows() {
         fixture.execute("ALTER TABLE reactive_lock SET (autovacuum_enabled = off)");
         loadLocks(1_000);
 
@@ -53,7 +53,7 @@ class PostgresMillionLocksTest {
 
     @Test
     @DisplayName("O2: steps stay short among many held locks")
-    void allHeld() {
+    void stepsStayShortAmongHeldLocks() {
         loadLocks(1);
         fixture.execute("ANALYZE reactive_lock");
 
@@ -62,7 +62,7 @@ class PostgresMillionLocksTest {
 
     @Test
     @DisplayName("O2: steps stay short among many names with permits")
-    void permits() {
+    void stepsStayShortAmongPermits() {
         fixture.execute("INSERT INTO reactive_lock_limit (name, permits) SELECT 'order:' || n, 2" + NUMBERS);
         fixture.execute("INSERT INTO reactive_lock_permit (holder, name, permits, token, ends)"
                 + " SELECT lpad(to_hex(n), 32, '0')::uuid, 'order:' || n, 1, n, now() + interval '1 day'" + NUMBERS);
@@ -135,7 +135,7 @@ class PostgresMillionLocksTest {
         return String.join("\n", get(new PostgresConnections(fixture.pool, fixture.factory(), PATIENCE).onPool(call)));
     }
 
-    /** Returns the pages of the plan's root, which include those of all other nodes. */
+    /** Returns the pages of the plan's root, which include the pages of all other nodes. */
     private static long pages(String plan) {
         Matcher root = PAGES.matcher(plan);
         assertThat(root.find()).as(plan).isTrue();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class PostgresNativeImageTest {
     @Test
     @DisplayName("a native image keeps the SQL")
-    void resources() throws IOException, URISyntaxException {
+    void hintsListAllResources() throws IOException, URISyntaxException {
         NativeImageHints.nameAllResources(PostgresLockBackend.class, "reactive-lock-postgresql");
     }
 }

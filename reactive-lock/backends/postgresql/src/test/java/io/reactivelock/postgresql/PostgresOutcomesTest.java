@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Lost replies, a restart and a backup, on a server of this class. */
+/** Tests lost replies, a restart and a backup on a server that only this class uses. */
 class PostgresOutcomesTest implements LostReplyContract, RestartContract, LockedTablesContract {
     private static PostgresServer server;
 

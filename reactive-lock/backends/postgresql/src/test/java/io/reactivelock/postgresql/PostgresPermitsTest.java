@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Permits pass the contracts of locks, as the only one of one, and their own. */
+/** Runs the contracts of permits, and the contracts of locks on a single permit with a limit of one. */
 class PostgresPermitsTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

@@ -24,7 +24,10 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Behind PgBouncer in transaction mode, where each transaction has another session, and no session hears a notification. */
+/**
+ * Runs behind PgBouncer in transaction mode, where each transaction may get another session and none receives
+ * notifications.
+ */
 class PostgresPoolerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -33,26 +36,26 @@ class PostgresPoolerTest {
     static final PgBouncerExtension BOUNCER = new PgBouncerExtension();
 
     @Test
-    @DisplayName("F8: without notifications waiters ask again and again; with another way to the server they hear")
-    void transactionMode() {
+    @DisplayName("F8: waiters poll without notifications, and get notifications over a direct connection")
+    void pollsBehindAPoolerUnlessItHasADirectConnection() {
         try (PostgresFixture fixture = new PostgresFixture(POSTGRES.server());
                 PgBouncer bouncer = PgBouncer.start(POSTGRES.server(), fixture.schema, "transaction")) {
             ConnectionPool pool = PostgresFixture.pool(
                     fixture.factory("127.0.0.1", bouncer.port(), Map.of("preparedStatementCacheQueries", 0)), 4);
             PostgresLockBackend polling = PostgresLockBackend.create(pool).replyTimeout(PATIENCE);
-            PostgresLockBackend hearing =
+            PostgresLockBackend direct =
                     PostgresLockBackend.create(pool, fixture.factory()).replyTimeout(PATIENCE);
             get(polling.tryAcquire(command("held", holder())));
 
-            excludes(polling, hearing);
+            assertMutualExclusion(polling, direct);
 
-            Holder deaf = holder();
+            Holder pollingWaiter = holder();
             Disposable listening = polling.signals().subscribe();
             PostgresFixture.await(
-                    "it knows that it hears nothing",
-                    () -> checkAfter(polling, deaf).compareTo(CHECK.dividedBy(2)) < 0);
+                    "the backend has noticed that no notifications arrive",
+                    () -> checkAfter(polling, pollingWaiter).compareTo(CHECK.dividedBy(2)) < 0);
             listening.dispose();
-            assertThat(checkAfter(hearing, holder())).isGreaterThanOrEqualTo(CHECK);
+            assertThat(checkAfter(direct, holder())).isGreaterThanOrEqualTo(CHECK);
             pool.close().block(PATIENCE);
         }
     }
@@ -61,7 +64,7 @@ class PostgresPoolerTest {
         return ((Queued) get(backend.enqueue(command("held", waiter), CHECK))).checkAfter();
     }
 
-    private static void excludes(PostgresLockBackend... backends) {
+    private static void assertMutualExclusion(PostgresLockBackend... backends) {
         int[] counter = new int[1];
         LockClient[] clients = {LockClient.create(backends[0]), LockClient.create(backends[1])};
         Flux.range(0, 60)

@@ -58,7 +58,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("a later cycle takes two plain updates, and its token is above all reserved tokens")
-    void laterCycle() {
+    void aLaterCycleTakesTwoPlainUpdates() {
         fixture.execute("UPDATE reactive_lock SET token = 9000000000000000000, tokens = 5;"
                 + " DROP FUNCTION reactive_lock_acquire_2");
 
@@ -69,7 +69,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("D5: a later token is at least the server's time")
-    void tokenFromTheClock() {
+    void aLaterTokenIsAtLeastTheServersTime() {
         long before = Long.parseLong(fixture.query("SELECT token FROM reactive_lock"));
         fixture.execute("UPDATE reactive_lock SET token = 1");
 
@@ -78,7 +78,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("a lock that another client has taken costs one more statement, once")
-    void takenMeanwhile() {
+    void aLockTakenByAnotherClientCostsOneMoreStatement() {
         fixture.tryAcquire("a", holder());
 
         assertThat(inStatements(2, attempt(second))).isInstanceOf(Busy.class);
@@ -86,8 +86,8 @@ class PostgresStatementsTest {
     }
 
     @Test
-    @DisplayName("a lock whose row was deleted is granted")
-    void deletedMeanwhile() {
+    @DisplayName("a lock is granted after its row was deleted")
+    void grantsALockAfterItsRowWasDeleted() {
         fixture.execute("DELETE FROM reactive_lock");
 
         assertThat(inStatements(2, attempt(second))).isInstanceOf(Granted.class);
@@ -95,7 +95,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("an expired lock goes to its waiter, not to the client that released it earlier")
-    void waiterIsAhead() {
+    void anExpiredLockGoesToItsWaiter() {
         fixture.tryAcquire("a", holder());
         Holder waiter = holder();
         fixture.enqueue("a", waiter);
@@ -109,7 +109,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("a request with tokenAbove takes the general statement")
-    void tokenAbove() {
+    void honoursTokenAboveInOneStatement() {
         AcquireCommand above = new AcquireCommand("a", second, LEASE, 9000000000000000000L, 1);
 
         assertThat(token(inStatements(1, backend.tryAcquire(above)))).isGreaterThan(above.tokenAbove());
@@ -117,7 +117,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("C2: an earlier release does not answer for a new lease of the same holder")
-    void sameHolderAgain() {
+    void anEarlierReleaseDoesNotAnswerForANewLease() {
         assertThat(get(attempt(first))).isInstanceOf(Granted.class);
         fixture.execute("UPDATE reactive_lock SET held_until = now() - interval '1 s'");
         fixture.tryAcquire("a", second);
@@ -128,7 +128,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("a release hands off in one statement, and the next attempt expects a held lock")
-    void handOff() {
+    void aReleaseHandsOffInOneStatement() {
         get(attempt(second));
         Holder waiter = holder();
         get(fixture.backend.enqueue(command("a", waiter), PATIENCE));
@@ -142,7 +142,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("a release that waits for the row hands off to the waiter that was joining the queue")
-    void waiterJoinsDuringRelease() {
+    void aReleaseHandsOffToAWaiterThatWasJoining() {
         get(attempt(second));
         Holder waiter = holder();
         Connection joining = get(Mono.from(fixture.factory().create()));
@@ -165,7 +165,7 @@ class PostgresStatementsTest {
 
     @Test
     @DisplayName("E2: a later grant advances the fence in its own statement, and reports a fence that it skipped")
-    void fence() {
+    void aLaterGrantAdvancesTheFenceInItsOwnStatement() {
         fixture.execute("CREATE TABLE fencing_guard (resource text, token bigint, holder text);"
                 + " CREATE FUNCTION fencing_guard_try_advance(text, bigint, text) RETURNS boolean LANGUAGE sql AS $$"
                 + " INSERT INTO " + fixture.schema + ".fencing_guard SELECT $1, $2, $3"

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What locks take of the disk: for a name, and after many cycles on one. -Dcycles=200000 for the figures of the page. */
+/** Measures the disk space of one name, and of many cycles on it. The manual's figures use -Dcycles=200000. */
 @Tag("long")
 class PostgresStorageTest {
     private static final int CYCLES = Integer.getInteger("cycles", 4_000);
@@ -28,8 +28,8 @@ class PostgresStorageTest {
     }
 
     @Test
-    @DisplayName("a name that was used once takes a few hundred bytes, until it is cleaned away")
-    void bytesOfAName() {
+    @DisplayName("a name that was used once takes a few hundred bytes")
+    void aNameTakesAFewHundredBytes() {
         fixture.execute("DO $$ DECLARE me uuid; BEGIN FOR i IN 1.." + NAMES + " LOOP me := gen_random_uuid();"
                 + cycle("'order:' || i") + " END LOOP; END $$");
         long size = Long.parseLong(fixture.query(SIZE));
@@ -38,10 +38,10 @@ class PostgresStorageTest {
         assertThat(size / NAMES).isBetween(100L, 500L);
     }
 
-    /** Each cycle is two transactions, as it is for clients. Rows are updated in place, so that vacuum has little to do. */
+    /** Each cycle is two transactions, as for a client. Rows are updated in place, so vacuum has little to do. */
     @Test
-    @DisplayName("many cycles on one name leave a small table, and are as fast at the end as at first")
-    void manyCycles() {
+    @DisplayName("many cycles on one name leave a small table")
+    void manyCyclesLeaveASmallTable() {
         fixture.execute("CREATE PROCEDURE cycles(n integer) LANGUAGE plpgsql AS $$ DECLARE me uuid; BEGIN"
                 + " FOR i IN 1..n LOOP me := gen_random_uuid();" + cycle("'a'") + " END LOOP; END $$");
         double first = micros(CYCLES / 4);
@@ -59,7 +59,7 @@ class PostgresStorageTest {
         assertThat(size).isLessThan(200_000);
     }
 
-    /** The client's own statements, each in a transaction of its own. */
+    /** Returns the client's own statements, each in a separate transaction. */
     private static String cycle(String name) {
         return "EXECUTE $sql$" + LockCalls.TAKE_UNFENCED + "$sql$ USING " + name
                 + ", me, 30000::bigint, 0::bigint, '', 0::bigint; COMMIT;" + "EXECUTE $sql$" + LockCalls.FREE

@@ -30,7 +30,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** What the queue in the database does, beyond the contract. */
+/** Tests the parts of the PostgreSQL wait queue that the contract does not cover. */
 class PostgresWaitQueueTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -49,8 +49,8 @@ class PostgresWaitQueueTest {
 
     @Test
     @DisplayName(
-            "F3: a release goes past those who have been silent for three of their intervals, and leaves nothing of them")
-    void dropsTheSilent() {
+            "F3: a release skips and deletes waiters that have been silent for three check intervals")
+    void aReleaseSkipsAndDeletesSilentWaiters() {
         Holder owner = holder();
         Holder silent = holder();
         Holder alive = holder();
@@ -71,8 +71,8 @@ class PostgresWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F5: waiters that leave take with them what was kept of the last one that was served")
-    void leavesNothingOfTheLastOne() {
+    @DisplayName("F5: waiters that leave also delete the row of the last served waiter")
+    void leavingDeletesTheRowOfTheLastServedWaiter() {
         Holder owner = holder();
         Holder served = holder();
         Holder waiting = holder();
@@ -86,12 +86,12 @@ class PostgresWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F1: a client that died with many waiters costs the others a claim time, and not one for each of them")
+    @DisplayName("F1: a dead client with many waiters costs the others one claim time, not one per waiter")
     void passesOverADeadClient() {
         Holder owner = holder();
         fixture.enqueue("a", owner);
         PostgresLockBackend dead = fixture.otherBackend();
-        // so many that their claim times together are longer than this test waits
+        // together, their claim times exceed the test's timeout
         for (int i = 0; i < 200; i++) {
             get(dead.enqueue(command("a", holder()), Duration.ofMinutes(1)));
         }
@@ -107,8 +107,8 @@ class PostgresWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F1: a client that lives, but has missed its turn, is told to ask again with all its waiters")
-    void tellsAClientThatWasPassedOver() {
+    @DisplayName("F1: a live client that has missed its turn gets a signal for its next waiter, which queues again")
+    void signalsAClientThatMissedItsTurn() {
         PostgresLockBackend slow = fixture.otherBackend().claimTime(Duration.ofMillis(10));
         Holder owner = holder();
         Holder late = holder();
@@ -137,8 +137,8 @@ class PostgresWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F1: the further back one stands, the less often it asks; who leaves makes room")
-    void asksLessFurtherBack() {
+    @DisplayName("F1: a waiter further back checks less often, and more often again when others leave")
+    void aWaiterFurtherBackChecksLessOften() {
         fixture.enqueue("a", holder());
         List<Holder> waiters =
                 Stream.generate(PostgresFixture::holder).limit(17).toList();
@@ -154,8 +154,8 @@ class PostgresWaitQueueTest {
     }
 
     @Test
-    @DisplayName("a lock whose row was deleted by hand is free, and others can wait for it")
-    void deletedByHand() {
+    @DisplayName("deleting a lock's row by hand frees the lock, and clients can wait for it again")
+    void deletingTheRowFreesTheLock() {
         fixture.enqueue("a", holder());
         fixture.enqueue("a", holder());
         fixture.execute("DELETE FROM reactive_lock");
@@ -167,8 +167,8 @@ class PostgresWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F8: nobody is notified where nobody waits")
-    void notifiesOnlyWhoWaits() {
+    @DisplayName("F8: no notification is sent if no client waits")
+    void sendsNoNotificationWithoutWaiters() {
         StepVerifier.create(fixture.backend.signals())
                 .expectNext(new WaitSignal.Recheck())
                 .then(() -> {
@@ -186,8 +186,8 @@ class PostgresWaitQueueTest {
 
     @Test
     @DisplayName(
-            "D1, F11: clients in turn see every increment of a counter that nothing else protects, with rising tokens")
-    void excludes() {
+            "D1, F11: three clients lose no increment of an unprotected counter, and their tokens rise")
+    void clientsExcludeEachOtherWithRisingTokens() {
         List<LockClient> clients = Stream.generate(() -> LockClient.create(fixture.otherBackend()))
                 .limit(3)
                 .toList();
@@ -214,7 +214,7 @@ class PostgresWaitQueueTest {
 
     @Test
     @DisplayName("a thousand leases are renewed by one statement")
-    void renewsMany() {
+    void renewsAThousandLeasesInOneStatement() {
         fixture.execute("INSERT INTO reactive_lock (name, token, holder, held_until)"
                 + " SELECT i, 1, ('00000000000000000000' || lpad(i::text, 12, '0'))::uuid, now() + interval '1 min'"
                 + " FROM generate_series(1, 1000) AS i");
