@@ -35,7 +35,7 @@ class ClockStepTest {
     @Test
     @DisplayName(
             "B12, E1: a step of one server's clock grants a lock twice, and the guard refuses the earlier holder's write")
-    void grantsTwice() {
+    void aClockStepGrantsTwiceAndTheGuardRefusesTheStaleWrite() {
         LockClient a = LockClient.create(clientThatCannotReach(2));
         LockClient b = LockClient.create(clientThatCannotReach(0));
         RedisClient redis = RedisClient.create(RedisServer.shared().uri());

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The whole client on three Redis servers, one of them dead. */
+/** Runs the client's contracts on three Redis servers, of which one is dead. */
 @Execution(ExecutionMode.CONCURRENT)
 class QuorumClientContractTest implements LockClientContract, LockCancellationContract {
     private static List<RedisServer> servers = List.of();

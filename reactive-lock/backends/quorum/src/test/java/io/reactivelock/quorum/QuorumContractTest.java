@@ -43,7 +43,7 @@ class QuorumContractTest {
         }
     }
 
-    /** The gatekeeper is down, and one of the others. */
+    /** The gatekeeper and one other server are down. */
     @Nested
     class OfFiveWithTwoDown implements LockNotesContract {
         private final LockBackend[] servers = {
@@ -95,7 +95,7 @@ class QuorumContractTest {
         }
     }
 
-    /** With patience for a busy machine. */
+    /** Returns a quorum with a reply timeout that suits a busy machine. */
     static LockBackend onRedis(List<RedisServer> servers) {
         return QuorumLockBackend.of(servers.stream()
                         .map(server -> RedisLockBackend.create(server.uri()))

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 
-/** On three databases of one Redis, so that one proxy has all connections of the client. */
+/** Uses three databases of one Redis, so that all of the client's connections pass through one proxy. */
 class QuorumKilledClientTest implements KilledClientContract {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -46,7 +46,7 @@ class QuorumLockBackendTest {
 
     @Test
     @DisplayName("A lock is held at all servers, and free at all of them after its release")
-    void isHeldEverywhere() {
+    void holdsAndFreesALockAtAllServers() {
         Holder holder = holder();
         servers.token(quorum, "a", holder);
         assertThat(servers.heldAt("a")).containsExactly(0, 1, 2);
@@ -89,8 +89,8 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("A3: a vote that comes late is given back, for its release does not overtake it")
-    void releasesWhatComesLate() {
+    @DisplayName("A3: a late vote is released, because the release waits for it")
+    void releasesALateVote() {
         connections.get(2).next(LockOperation.TRY_ACQUIRE, LockFault.delayRequest(Duration.ofSeconds(3)));
         Holder holder = holder();
         servers.token(quorum, "a", holder);
@@ -103,8 +103,8 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("A1: who wins no majority gives back what it got")
-    void givesBackAMinority() {
+    @DisplayName("A1: an attempt without a majority releases its votes")
+    void releasesTheVotesOfAMinority() {
         servers.token(servers.servers.get(1), "a", holder());
         servers.token(servers.servers.get(2), "a", holder());
         assertThat(servers.tryAcquire(quorum, "a", holder())).isInstanceOf(Busy.class);
@@ -113,8 +113,8 @@ class QuorumLockBackendTest {
 
     @ParameterizedTest
     @EnumSource(Kind.class)
-    @DisplayName("A4, A7: without a majority nothing is granted, and the error says what that leaves open")
-    void needsAMajority(Kind kind) {
+    @DisplayName("A4, A7: without a majority nothing is granted, and the error keeps the servers' kind")
+    void grantsNothingWithoutAMajority(Kind kind) {
         always(connections.get(0), LockFault.refuse(kind));
         always(connections.get(2), LockFault.refuse(kind));
         Holder holder = holder();
@@ -124,8 +124,8 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("It can be reached as long as a majority can")
-    void pingsAMajority() {
+    @DisplayName("A ping succeeds as long as a majority answers")
+    void aPingNeedsAMajority() {
         LockBackend alive = InMemoryLockBackend.create();
         LockBackend dead = new DeadBackend();
         servers.await(QuorumLockBackend.of(dead, alive, alive).ping().thenReturn(true));
@@ -139,7 +139,7 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("G8: a driver that throws is one server that fails")
+    @DisplayName("G8: a driver that throws counts as one failed server")
     void survivesADriverThatThrows() {
         always(connections.get(1), LockFault.throwError());
         Holder holder = holder();
@@ -149,10 +149,7 @@ class QuorumLockBackendTest {
         assertThat(servers.heldAt("a")).isEmpty();
     }
 
-    /**
-     * A majority is in common with the one before by one server only, and the clocks are apart by more than the
-     * headroom.
-     */
+    /** Two successive majorities may share only one server, and the clocks differ by more than the headroom. */
     @ParameterizedTest
     @ValueSource(ints = {3, 5})
     @DisplayName("D1: tokens rise, whichever majority gives them")
@@ -170,7 +167,7 @@ class QuorumLockBackendTest {
             Collections.shuffle(order, random);
             links.forEach(FaultyLockBackend::heal);
             order.subList(0, count / 2).forEach(down -> always(links.get(down), LockFault.refuse(Kind.TRANSIENT)));
-            // one that does not remember
+            // a new client, which remembers no token
             LockBackend client = several.quorum(links);
             Holder holder = holder();
             AcquireCommand command = new AcquireCommand("a", holder, LEASE, 0, 1 + random.nextInt(20));
@@ -199,8 +196,9 @@ class QuorumLockBackendTest {
 
     @Test
     @DisplayName(
-            "B3: a lease that a majority has forgotten is lost and not taken again, and the last votes are given back")
-    void isLostWithTheMajority() {
+            "B3: a lease that a majority has forgotten is lost and not retaken, and its remaining votes "
+                    + "are released")
+    void losesALeaseThatAMajorityHasForgotten() {
         Holder holder = holder();
         servers.token(quorum, "a", holder);
         servers.servers.get(0).forget();
@@ -222,7 +220,7 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("A1: a server that refuses a release is asked again, so that its vote keeps nobody from the lock")
+    @DisplayName("A1: a server that refuses a release is asked again, so that its vote blocks no other client")
     void repeatsTheReleaseAtOneServer() {
         Holder holder = holder();
         servers.token(quorum, "a", holder);
@@ -235,7 +233,7 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("A1: a server that never gave a vote is not asked again to take it back")
+    @DisplayName("A1: a release is not repeated at a server that never voted")
     void repeatsNoReleaseAtADeadServer() {
         always(connections.get(1), LockFault.refuse(Kind.TRANSIENT));
         Holder holder = holder();
@@ -246,8 +244,8 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("C10: a lease that is cut short ends at every server, though one missed that at first")
-    void endsAtTheSameTimeEverywhere() {
+    @DisplayName("C10: a shortened lease ends at every server, even if one missed the first request")
+    void shortensALeaseAtEveryServer() {
         Holder holder = holder();
         servers.token(quorum, "a", holder);
         connections.get(0).next(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
@@ -262,7 +260,7 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("C7: connections are closed after the votes were given back")
+    @DisplayName("C7: connections close after the votes are released")
     void closesAfterTheLastRelease() {
         List<Integer> heldAtClose = new ArrayList<>();
         List<LockBackend> closing = new ArrayList<>(connections);
@@ -284,7 +282,7 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("H13: a lease under a later ballot goes on, whatever other holders do")
+    @DisplayName("H13: a lease under a later ballot is not affected by other holders")
     void keepsTheBallotOfALease() {
         Holder holder = holder();
         Holder similar = new Holder(holder.high() + 1, holder.low());
@@ -307,7 +305,7 @@ class QuorumLockBackendTest {
 
     @Test
     @DisplayName("H12: servers that are slow, but answer in time, agree on a token")
-    void agreesOnATokenHoweverSlowly() {
+    void slowServersAgreeOnAToken() {
         connections.forEach(connection -> always(connection, LockFault.delayRequest(Duration.ofSeconds(3))));
         LockBackend patient =
                 QuorumLockBackend.of(connections.toArray(LockBackend[]::new)).replyTimeout(Duration.ofSeconds(4));
@@ -318,13 +316,13 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("Of rivals one wins each round, for all ask one server first; where they do not, nobody wins some")
-    void somebodyWins() {
+    @DisplayName("One rival wins each round if all ask the same server first; otherwise some rounds have no winner")
+    void aCommonFirstServerGivesEachRoundAWinner() {
         assertThat(roundsWithoutAWinner(true)).isZero();
         assertThat(roundsWithoutAWinner(false)).isPositive();
     }
 
-    /** Six clients, with networks of their own, want the same lock at the same time. */
+    /** Counts the rounds without a grant when six clients on separate networks try one lock at the same time. */
     private int roundsWithoutAWinner(boolean sameOrder) {
         SimulatedServers five = new SimulatedServers(5);
         Random random = new Random(1);
@@ -351,7 +349,7 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("A server that says that it is new grants nothing until a lease time has passed")
+    @DisplayName("A freshly restarted server grants nothing until a lease time has passed")
     void waitsAfterARestart() {
         AtomicReference<Duration> uptime = new AtomicReference<>(LEASE.minusMillis(1));
         LockBackend server = RestartDelay.of(servers.servers.get(0), Mono.fromSupplier(uptime::get), LEASE);
@@ -373,7 +371,7 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName("A10: an even number of servers, too few, and a reply timeout of nothing are refused at once")
+    @DisplayName("A10: an even or too small number of servers, or a bad reply timeout, is rejected at call time")
     void refusesBadInput() {
         InMemoryLockBackend one = InMemoryLockBackend.create();
         assertThatIllegalArgumentException().isThrownBy(() -> QuorumLockBackend.of(one));

@@ -34,8 +34,8 @@ class QuorumNotesTest {
     }
 
     @Test
-    @DisplayName("I1: the note of the latest holder is read, though a server missed it")
-    void readsTheLatest() {
+    @DisplayName("I1: a read returns the latest holder's note, even if a server missed it")
+    void readsTheLatestHoldersNote() {
         writeAt(0, 1, "first");
         writeAt(1, 2, "second");
         writeAt(2, 1, "first");
@@ -44,8 +44,8 @@ class QuorumNotesTest {
     }
 
     @Test
-    @DisplayName("I1: of the notes of one holder that is read which most servers have")
-    void readsWhatMostHave() {
+    @DisplayName("I1: among one holder's notes, a read returns the note that most servers have")
+    void readsTheNoteThatMostServersHave() {
         writeAt(0, 1, "runs");
         writeAt(1, 1, "done");
         writeAt(2, 1, "done");
@@ -53,7 +53,7 @@ class QuorumNotesTest {
     }
 
     @Test
-    @DisplayName("I1: a late holder leaves no note where a majority has a later one")
+    @DisplayName("I1: a stale holder's note is refused if a majority has a later note")
     void refusesALateNote() {
         writeAt(1, 2, "second");
         writeAt(2, 2, "second");
@@ -62,7 +62,7 @@ class QuorumNotesTest {
     }
 
     @Test
-    @DisplayName("A4: without a majority there is an error, and not the answer that there is no note")
+    @DisplayName("A4: without a majority, a read fails instead of reporting that there is no note")
     void needsAMajority() {
         LockNotes alone =
                 notes(QuorumLockBackend.of(new DeadBackend(), InMemoryLockBackend.create(), new DeadBackend()));
@@ -72,7 +72,7 @@ class QuorumNotesTest {
     }
 
     @Test
-    @DisplayName("Notes are kept only where all servers keep them")
+    @DisplayName("A quorum has notes only if all its servers have them")
     void needsServersThatKeepNotes() {
         LockBackend with = InMemoryLockBackend.create();
         LockBackend without = new DelegatingLockBackend(with) {

@@ -11,7 +11,10 @@ import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
 import java.util.List;
 
-/** The whole client on three servers: one is dead, and one needs long for the first request, as on a machine that has too much to do. */
+/**
+ * Runs the client's contracts on three servers. One is dead, and one answers its first request late, as on an
+ * overloaded machine.
+ */
 class QuorumOnSlowServersContractTest implements LockClientContract, LockCancellationContract {
     private final SimulatedServers servers = new SimulatedServers(3);
 

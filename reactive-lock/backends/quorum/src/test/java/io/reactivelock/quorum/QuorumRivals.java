@@ -19,13 +19,14 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Clients that take one lock in turn. Each has networks of its own to the servers: their delays change, calls fail, and a minority may be out of
- * reach for good. Leases last for longer than all turns, so that a vote that stays behind is seen. One seed is one history.
+ * Simulates clients that take one lock in turn. Each has its own links to the servers: delays change, calls fail, and a
+ * minority may stay unreachable. A lease outlasts all turns, so a leftover vote becomes visible. One seed gives one
+ * history.
  */
 final class QuorumRivals {
     static final Duration LEASE = Duration.ofMinutes(2);
     private static final int TURNS = 8;
-    private static final int LONGEST_WAY_MILLIS = 100;
+    private static final int LONGEST_LATENCY_MILLIS = 100;
     private static final int LONGEST_HOLD_MILLIS = 400;
     private static final List<LockOperation> OPERATIONS =
             List.of(LockOperation.TRY_ACQUIRE, LockOperation.RENEW, LockOperation.RELEASE);
@@ -84,7 +85,7 @@ final class QuorumRivals {
     }
 
     private Mono<Long> hold(Lease lease) {
-        look();
+        measureWait();
         waiting--;
         turnsLeft--;
         if (holding++ > 0) {
@@ -106,14 +107,14 @@ final class QuorumRivals {
         return Mono.delay(Duration.ofMillis(random.nextInt(longestMillis)), servers.time);
     }
 
-    private void look() {
+    private void measureWait() {
         if (waiting > 0 && holding == 0) {
             Duration wait = Duration.ofNanos(servers.nanos() - freeSince);
             longestWait = wait.compareTo(longestWait) > 0 ? wait : longestWait;
         }
     }
 
-    /** Until each client has had its turns, or the lock was free for a whole lease time. */
+    /** Runs until each client has had its turns, or until the lock has been free for a whole lease time. */
     QuorumRivals run() {
         while (turnsLeft > 0 && violations.isEmpty() && longestWait.compareTo(LEASE) < 0) {
             if (random.nextInt(50) == 0) {
@@ -122,7 +123,7 @@ final class QuorumRivals {
                         .next(OPERATIONS.get(random.nextInt(OPERATIONS.size())), fault());
             }
             servers.time.advanceTimeBy(Duration.ofMillis(1));
-            look();
+            measureWait();
         }
         return this;
     }
@@ -134,11 +135,11 @@ final class QuorumRivals {
     private void changeDelays() {
         for (FaultyLockBackend link : links) {
             link.heal();
-            SimulatedServers.always(link, LockFault.delayRequest(way()), LockFault.delayReply(way()));
+            SimulatedServers.always(link, LockFault.delayRequest(latency()), LockFault.delayReply(latency()));
         }
     }
 
-    private Duration way() {
-        return Duration.ofMillis(1 + random.nextInt(LONGEST_WAY_MILLIS));
+    private Duration latency() {
+        return Duration.ofMillis(1 + random.nextInt(LONGEST_LATENCY_MILLIS));
     }
 }

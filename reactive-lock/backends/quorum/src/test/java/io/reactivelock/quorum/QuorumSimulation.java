@@ -19,8 +19,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that take, renew and release one lock at random, over networks that lose, delay and repeat, while up to a minority of the
- * servers is silent or refuses all. One seed is one history. Under rough weather the servers' clocks are set, and servers lose their data.
+ * Simulates clients that take, renew and release one lock at random. Networks lose, delay and repeat messages, and a
+ * minority of the servers may be silent or refuse all calls. One seed gives one history. In a rough history, the
+ * servers' clocks also step, and servers lose their data.
  */
 final class QuorumSimulation {
     private static final String NAME = "a";
@@ -57,7 +58,7 @@ final class QuorumSimulation {
         @Nullable
         Holder holder;
 
-        /** Was told that the lock is busy, and asks again. */
+        /** The holder that got a busy reply and will try again. */
         @Nullable
         Holder waiting;
 
@@ -68,7 +69,7 @@ final class QuorumSimulation {
             quorum.start(servers.time);
         }
 
-        boolean believes() {
+        boolean hasValidLease() {
             return held && servers.nanos() - validUntil < 0;
         }
 
@@ -84,26 +85,26 @@ final class QuorumSimulation {
             }
         }
 
-        private void tryAcquire(Holder who) {
-            holder = who;
+        private void tryAcquire(Holder caller) {
+            holder = caller;
             long sent = servers.nanos();
-            quorum.tryAcquire(new AcquireCommand(NAME, who, LEASE, 0, 1 + random.nextInt(3)))
+            quorum.tryAcquire(new AcquireCommand(NAME, caller, LEASE, 0, 1 + random.nextInt(3)))
                     .subscribe(
                             result -> {
                                 if (result instanceof AttemptResult.Granted granted) {
-                                    granted(who, granted, sent);
+                                    granted(caller, granted, sent);
                                 } else {
-                                    waiting = who;
-                                    forget(who);
+                                    waiting = caller;
+                                    forget(caller);
                                 }
                             },
-                            e -> release(who));
+                            e -> release(caller));
         }
 
-        private void granted(Holder who, AttemptResult.Granted granted, long sent) {
+        private void granted(Holder caller, AttemptResult.Granted granted, long sent) {
             long end = sent + granted.leaseTime().toNanos();
-            if (!who.equals(holder) || servers.nanos() - end >= 0) {
-                release(who); // too late to be of use
+            if (!caller.equals(holder) || servers.nanos() - end >= 0) {
+                release(caller); // too late to be of use
                 return;
             }
             held = true;
@@ -115,12 +116,12 @@ final class QuorumSimulation {
             lastToken = granted.token() + granted.tokens() - 1;
         }
 
-        private void renew(Holder who) {
+        private void renew(Holder caller) {
             long sent = servers.nanos();
-            quorum.renew(List.of(new Renewal(NAME, who, LEASE)))
+            quorum.renew(List.of(new Renewal(NAME, caller, LEASE)))
                     .subscribe(
                             result -> {
-                                if (!who.equals(holder) || !believes()) {
+                                if (!caller.equals(holder) || !hasValidLease()) {
                                     return;
                                 }
                                 held = result instanceof RenewalResult.Renewed;
@@ -133,13 +134,13 @@ final class QuorumSimulation {
                             e -> {});
         }
 
-        private void release(Holder who) {
-            forget(who);
-            quorum.release(NAME, who).subscribe(freed -> {}, e -> {});
+        private void release(Holder caller) {
+            forget(caller);
+            quorum.release(NAME, caller).subscribe(freed -> {}, e -> {});
         }
 
-        private void forget(Holder who) {
-            if (who.equals(holder)) {
+        private void forget(Holder caller) {
+            if (caller.equals(holder)) {
                 holder = null;
                 held = false;
             }
@@ -163,10 +164,10 @@ final class QuorumSimulation {
     }
 
     private void check() {
-        if (clients.stream().filter(Client::believes).count() > 1) {
+        if (clients.stream().filter(Client::hasValidLease).count() > 1) {
             overlaps++;
             if (!rough) {
-                violations.add("B1: two believe to hold the lock");
+                violations.add("B1: two clients have a valid lease");
             }
         }
     }
@@ -184,7 +185,7 @@ final class QuorumSimulation {
         }
     }
 
-    /** Of a minority, for everybody. */
+    /** Applies the fault to a minority of the servers, for all clients. */
     private void outage(LockFault fault) {
         clients.forEach(each -> each.links.forEach(FaultyLockBackend::heal));
         int first = random.nextInt(servers.servers.size());
@@ -206,7 +207,7 @@ final class QuorumSimulation {
         };
     }
 
-    /** All is well again, and nobody wants the lock: then it comes free, and anybody gets it. */
+    /** Heals all faults and releases all leases. The lock must then become free, and each client must get it. */
     private void settle() {
         clients.forEach(client -> {
             client.links.forEach(FaultyLockBackend::heal);
@@ -216,7 +217,7 @@ final class QuorumSimulation {
         });
         servers.time.advanceTimeBy(LEASE.multipliedBy(4));
         if (!servers.heldAt(NAME).isEmpty()) {
-            violations.add("A1: somebody holds " + servers.heldAt(NAME));
+            violations.add("A1: the lock is still held at " + servers.heldAt(NAME));
         }
         for (Client client : clients) {
             int before = grants;

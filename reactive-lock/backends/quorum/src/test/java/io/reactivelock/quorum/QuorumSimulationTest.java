@@ -9,15 +9,16 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Histories that differ in their seed. More of them with {@code -Dreactivelock.seeds=1000000}. */
+/** Runs one history per seed. {@code -Dreactivelock.seeds=1000000} runs more of them. */
 @Tag("nightly")
 class QuorumSimulationTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 300);
 
     @Test
     @DisplayName(
-            "A1, B1, D1: with a minority of servers out, no two hold a lock at a time, tokens rise, and nothing stays behind")
-    void keepsTheRules() {
+            "A1, B1, D1: with a minority of servers down, no two clients hold a lock at once, tokens "
+                    + "rise, and no vote remains")
+    void noHistoryViolatesARule() {
         LongAdder grants = new LongAdder();
         LongAdder faults = new LongAdder();
         List<String> broken = LongStream.range(0, SEEDS)
@@ -36,8 +37,8 @@ class QuorumSimulationTest {
     }
 
     @Test
-    @DisplayName("B1, control: where clocks are set, and servers lose their data, two believe to hold one lock")
-    void grantsTwice() {
+    @DisplayName("B1, control: with clock steps and data loss, two clients have a valid lease at once")
+    void grantsTwiceWithClockStepsAndDataLoss() {
         assertThat(LongStream.range(0, SEEDS)
                         .parallel()
                         .filter(seed -> new QuorumSimulation(seed, true).run().overlaps > 0)

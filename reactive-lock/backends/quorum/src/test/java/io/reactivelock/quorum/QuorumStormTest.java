@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import reactor.core.publisher.Mono;
 
-/** Redis servers that die, lose all they stored, or stand still, one at a time, in a {@link LockStorm}. */
+/** Runs a {@link LockStorm} while Redis servers die, lose their data or pause, one at a time. */
 @Tag("nightly")
 class QuorumStormTest {
     private static final int SERVERS = 3;
@@ -45,8 +45,8 @@ class QuorumStormTest {
     }
 
     @Test
-    @DisplayName("B1, control: where all servers forget at once, two clients hold a lock")
-    void grantsTwiceWhereAllForget() {
+    @DisplayName("B1, control: two clients hold a lock if all servers lose their data at once")
+    void grantsTwiceIfAllServersLoseTheirData() {
         LockStorm storm = new LockStorm(LEASE, Duration.ofSeconds(1));
         storm.run(() -> connect(Duration.ZERO), Duration.ofSeconds(6), random -> {
             servers.forEach(RedisServer::restartEmpty);
@@ -77,7 +77,7 @@ class QuorumStormTest {
                 .orElseThrow();
     }
 
-    /** For as long as it takes until the leases that it forgot are over, and those that go on are known to it again. */
+    /** Disturbs one server, then waits until the leases that it forgot have expired or were renewed there. */
     private void disturbOne(Random random) {
         RedisServer server = servers.get(random.nextInt(SERVERS));
         if (random.nextBoolean()) {

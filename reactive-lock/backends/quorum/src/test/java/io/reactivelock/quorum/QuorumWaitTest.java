@@ -9,7 +9,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Histories that differ in their seed. More of them with {@code -Dreactivelock.seeds=100000}. */
+/** Runs one history per seed. {@code -Dreactivelock.seeds=100000} runs more of them. */
 @Tag("nightly")
 class QuorumWaitTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 100);
@@ -18,7 +18,7 @@ class QuorumWaitTest {
     private static final Duration BOUND = SimulatedServers.REPLY_TIMEOUT.multipliedBy(10);
 
     @Test
-    @DisplayName("A1, H13, H14: a client that waits gets a free lock soon, whatever the networks of its rivals do")
+    @DisplayName("A1, H13, H14: a waiting client gets a free lock soon, despite faults in its rivals' networks")
     void takesAFreeLockSoon() {
         List<String> late = LongStream.range(0, SEEDS)
                 .parallel()

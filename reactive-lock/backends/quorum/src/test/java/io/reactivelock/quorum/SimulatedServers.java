@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Servers in memory, each with a clock of its own, on one virtual time. */
+/** In-memory servers with separate clocks, on one virtual time. */
 final class SimulatedServers {
     static final Duration LEASE = Duration.ofSeconds(10);
     static final Duration REPLY_TIMEOUT = Duration.ofMillis(500);
@@ -36,7 +36,7 @@ final class SimulatedServers {
         servers = clocks.stream().map(InMemoryLockBackend::create).toList();
     }
 
-    /** One client's connections to all servers, in their order. */
+    /** Returns one client's connections to all servers, in order. */
     List<FaultyLockBackend> connect() {
         return servers.stream()
                 .map(server -> FaultyLockBackend.around(server, time))
@@ -69,7 +69,7 @@ final class SimulatedServers {
         return await(backend.tryAcquire(command(name, holder)));
     }
 
-    /** The token of a grant; any other answer fails the test. */
+    /** Returns the token of a grant. Any other result fails the test. */
     long token(LockBackend backend, String name, Holder holder) {
         return ((Granted) tryAcquire(backend, name, holder)).token();
     }
@@ -87,7 +87,7 @@ final class SimulatedServers {
         return time.now(TimeUnit.NANOSECONDS);
     }
 
-    /** The servers, from 0 on, at which somebody holds the lock. */
+    /** Returns the indexes of the servers at which the lock is held. */
     List<Integer> heldAt(String name) {
         return IntStream.range(0, servers.size())
                 .filter(i -> servers.get(i).heldBy(name).isPresent())

@@ -5,13 +5,13 @@ import java.util.concurrent.TimeUnit;
 import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 
-/** A server's clock, which somebody may set. */
+/** A server's clock, which a test can step. */
 final class SkewedClock implements Scheduler {
-    private final Scheduler truth;
+    private final Scheduler trueTime;
     private long aheadNanos;
 
-    SkewedClock(Scheduler truth) {
-        this.truth = truth;
+    SkewedClock(Scheduler trueTime) {
+        this.trueTime = trueTime;
     }
 
     void step(Duration forward) {
@@ -20,16 +20,16 @@ final class SkewedClock implements Scheduler {
 
     @Override
     public long now(TimeUnit unit) {
-        return unit.convert(truth.now(TimeUnit.NANOSECONDS) + aheadNanos, TimeUnit.NANOSECONDS);
+        return unit.convert(trueTime.now(TimeUnit.NANOSECONDS) + aheadNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
     public Disposable schedule(Runnable task) {
-        return truth.schedule(task);
+        return trueTime.schedule(task);
     }
 
     @Override
     public Worker createWorker() {
-        return truth.createWorker();
+        return trueTime.createWorker();
     }
 }
