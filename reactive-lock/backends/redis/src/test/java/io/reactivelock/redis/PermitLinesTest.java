@@ -58,7 +58,7 @@ class PermitLinesTest {
 
     @Test
     @DisplayName("permits that change hands slowly hold no request back")
-    void slowReleases() {
+    void slowReleasesHoldNoRequestBack() {
         for (int i = 0; i < 100; i++) {
             time.advanceTimeBy(ofMillis(11));
             release(holder());
@@ -70,7 +70,7 @@ class PermitLinesTest {
 
     @Test
     @DisplayName("a request beyond the limit follows the release that makes room")
-    void followsTheRelease() {
+    void aRequestBeyondTheLimitFollowsARelease() {
         takeAllAfterQuickReleases();
         assertThat(isSent(second, 1)).isFalse();
 
@@ -109,7 +109,7 @@ class PermitLinesTest {
 
     @Test
     @DisplayName("F5: a waiter that leaves gets no turn and takes no room")
-    void leaves() {
+    void aWaiterThatLeavesGetsNoTurn() {
         takeAllAfterQuickReleases();
         isSent(second, 2);
         isSent(third, 1);
@@ -122,7 +122,7 @@ class PermitLinesTest {
 
     @Test
     @DisplayName("a waiter that asks again gets its turn at once, behind the earlier ones")
-    void asksAgain() {
+    void aWaiterThatAsksAgainGetsItsTurnAtOnce() {
         takeAllAfterQuickReleases();
         isSent(second, 1);
         isSent(third, 1);
@@ -136,7 +136,7 @@ class PermitLinesTest {
 
     @Test
     @DisplayName("I9: a request with another limit is sent at once")
-    void anotherLimit() {
+    void sendsARequestWithAnotherLimitAtOnce() {
         takeAllAfterQuickReleases();
 
         assertThat(isSent(second, new Permits(1, LIMIT + 1))).isTrue();
@@ -144,7 +144,7 @@ class PermitLinesTest {
 
     @Test
     @DisplayName("F8: no request waits for a turn that could not arrive")
-    void noListener() {
+    void holdsNothingBackWithoutAListener() {
         takeAllAfterQuickReleases();
         listening.dispose();
 
@@ -165,7 +165,7 @@ class PermitLinesTest {
 
     @Test
     @DisplayName("G7: the line and its timer end after the last release")
-    void closes() {
+    void endsTheLineAfterTheLastRelease() {
         takeAllAfterQuickReleases();
         time.advanceTimeBy(ofMillis(50));
         long timers = time.getScheduledTaskCount();

@@ -86,7 +86,7 @@ class RedisAclTest {
 
     @Test
     @DisplayName("the documented permissions are enough")
-    void enough() throws IOException {
+    void theDocumentedPermissionsAreEnough() throws IOException {
         permit(rules().toList());
 
         useLocks();
@@ -96,7 +96,7 @@ class RedisAclTest {
 
     @Test
     @DisplayName("a bridge needs the keys of the legacy prefix, and no further command")
-    void bridge() throws IOException {
+    void aBridgeNeedsOnlyTheLegacyKeys() throws IOException {
         permit(Stream.concat(rules(), Stream.of("~old:*")).toList());
         RedisLockBackend bridge = userBackend().legacyKeyPrefix("old");
         Holder first = holder();
@@ -115,7 +115,7 @@ class RedisAclTest {
 
     @Test
     @DisplayName("O1: the documented viewer, who cannot write, can inspect and list")
-    void viewer() throws IOException {
+    void aViewerCanInspectAndList() throws IOException {
         permit(documented("(?s).*ACL SETUSER viewer ([^`]+)```.*").toList());
         RedisLockBackend owner = RedisLockBackend.create(admin);
         RedisLockBackend viewer = userBackend();
@@ -135,7 +135,7 @@ class RedisAclTest {
 
     @Test
     @DisplayName("O3: a revocation needs no further permission, and works on a server that is out of memory")
-    void operator() throws IOException {
+    void aRevocationNeedsNoFurtherPermission() throws IOException {
         permit(Stream.concat(rules(), Stream.of("+zrange")).toList());
         RedisLockBackend operator = userBackend();
         kinds(operator).forEach(backend -> contend(backend, "a"));
@@ -178,7 +178,7 @@ class RedisAclTest {
     @ParameterizedTest
     @MethodSource("commands")
     @DisplayName("each documented permission is needed")
-    void needed(String permission) throws IOException {
+    void eachDocumentedPermissionIsNeeded(String permission) throws IOException {
         permit(rules().filter(rule -> !rule.equals(permission)).toList());
 
         useLocks();

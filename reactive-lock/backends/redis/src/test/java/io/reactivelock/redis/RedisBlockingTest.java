@@ -32,7 +32,7 @@ import reactor.core.scheduler.Schedulers;
 class RedisBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: nothing blocks with a URI")
-    void uri() {
+    void nothingBlocksWithAUri() {
         try (RedisServer server = RedisServer.start()) {
             assertNothingBlocks(RedisLockBackend.create(server.uri()));
         }
@@ -40,7 +40,7 @@ class RedisBlockingTest implements BlockingCanary {
 
     @Test
     @DisplayName("G1: nothing blocks with the user's client")
-    void client() {
+    void nothingBlocksWithTheUsersClient() {
         try (RedisServer server = RedisServer.start()) {
             RedisClient client = RedisClient.create(server.uri());
             assertNothingBlocks(RedisLockBackend.create(client));
@@ -50,7 +50,7 @@ class RedisBlockingTest implements BlockingCanary {
 
     @Test
     @DisplayName("G1: nothing blocks with the user's Cluster client")
-    void cluster() {
+    void nothingBlocksWithTheUsersClusterClient() {
         try (RedisServer server = RedisServer.start("cluster-enabled yes")) {
             RedisClusterClient client = singleNode(server);
             assertNothingBlocks(RedisLockBackend.create(client));

@@ -63,7 +63,7 @@ class RedisBridgeTest {
 
     @Test
     @DisplayName("bridged and plain waiters take turns")
-    void noStarvation() {
+    void bridgedAndPlainWaitersTakeTurns() {
         take(plain, first);
         queue(bridge, second);
         queue(plain, third);
@@ -80,7 +80,7 @@ class RedisBridgeTest {
 
     @Test
     @DisplayName("a busy attempt and a cancelled waiter give the legacy lock back")
-    void givesBack() {
+    void releasesTheLegacyLockAfterABusyAttemptOrACancel() {
         take(plain, first);
         assertThat(get(bridge.tryAcquire(attempt(second)))).isInstanceOf(AttemptResult.Busy.class);
         assertThat(fixture.redis().exists(legacyLock)).isZero();
@@ -93,7 +93,7 @@ class RedisBridgeTest {
 
     @Test
     @DisplayName("a paused waiter does not use a hand-off whose token an old client has passed")
-    void staleHandOff() {
+    void ignoresAHandOffThatAnOldClientHasOvertaken() {
         long issuedMeanwhile = 1L << 60;
         take(plain, first);
         queue(bridge, second);
@@ -107,7 +107,7 @@ class RedisBridgeTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @DisplayName("a lease that lost either key is lost, and a renewal does not restore the key")
-    void lostKey(boolean legacy) {
+    void losesTheLeaseWithEitherKey(boolean legacy) {
         String key = legacy ? legacyLock : fixture.lockKey("a");
         take(bridge, first);
         fixture.redis().del(key);
@@ -120,7 +120,7 @@ class RedisBridgeTest {
 
     @Test
     @DisplayName("holdAtLeast keeps both keys after the release, and shortens both")
-    void holdAtLeast() {
+    void aMinimumHoldKeepsBothKeys() {
         LockClient locks = LockClient.create(bridge);
         get(locks.withLock(
                 LockRequest.of("a")
@@ -137,7 +137,7 @@ class RedisBridgeTest {
     @ParameterizedTest
     @ValueSource(strings = {"lock", "token"})
     @DisplayName("a foreign value under a legacy key fails the attempt and stays")
-    void foreignKey(String suffix) {
+    void aForeignLegacyValueFailsTheAttempt(String suffix) {
         String key = legacyPrefix + ":{a}:" + suffix;
         fixture.redis().set(key, "foreign");
         assertThatThrownBy(() -> take(bridge, first)).hasMessageContaining("FOREIGNKEY");
@@ -150,8 +150,8 @@ class RedisBridgeTest {
     }
 
     @Test
-    @DisplayName("a grant that too few replicas have is given back in both formats")
-    void replicas() {
+    @DisplayName("a grant that too few replicas have is released in both formats")
+    void releasesBothKeysWithTooFewReplicas() {
         assertThatThrownBy(() -> take(bridge.replicas(9, Duration.ofMillis(1)), first))
                 .hasMessageContaining("fewer than 9 replicas");
 
@@ -162,7 +162,7 @@ class RedisBridgeTest {
     @ParameterizedTest
     @ValueSource(longs = {99_999_999_999_999_999L, 200_000_000_000_000_099L, Long.MAX_VALUE - 1})
     @DisplayName("tokens continue exactly after the last legacy token")
-    void nextToken(long last) {
+    void continuesAfterTheLastLegacyToken(long last) {
         fixture.redis().set(legacyToken, Long.toString(last));
 
         assertThat(take(bridge, first)).isEqualTo(last + 1);
@@ -170,7 +170,7 @@ class RedisBridgeTest {
 
     @Test
     @DisplayName("a polling backend takes both keys")
-    void polling() {
+    void aPollingBackendTakesBothKeys() {
         take(RedisLockBackend.polling(fixture.admin, fixture.prefix, legacyPrefix), first);
 
         assertThat(fixture.redis().exists(legacyLock, fixture.lockKey("a"))).isEqualTo(2);
@@ -178,7 +178,7 @@ class RedisBridgeTest {
 
     @Test
     @DisplayName("the legacy prefix must be valid and differ from the key prefix")
-    void prefixes() {
+    void rejectsAnInvalidLegacyPrefix() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> plain.legacyKeyPrefix(fixture.prefix))
                 .withMessageContaining("must differ");

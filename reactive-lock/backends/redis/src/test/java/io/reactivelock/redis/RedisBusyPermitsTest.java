@@ -88,7 +88,7 @@ class RedisBusyPermitsTest {
 
     @Test
     @DisplayName("a batch stores a series of releases and grants with one write")
-    void writesOnce() {
+    void storesASeriesWithOneWrite() {
         run("a", List.of(attempt(0, 1, LIMIT, false), attempt(1, 1, LIMIT, false)));
         List<String> series =
                 List.of(id(0) + "-", attempt(2, 1, LIMIT, false), id(1) + "-", attempt(3, 7, LIMIT, false));
@@ -128,7 +128,7 @@ class RedisBusyPermitsTest {
 
     @Test
     @DisplayName("A7: a full server refuses the grants of a series, but not its releases")
-    void outOfMemory() {
+    void aFullServerRefusesGrantsButNotReleases() {
         run("a", List.of(attempt(0, 1, LIMIT, false), attempt(1, 1, LIMIT, false)));
         fixture.redis().configSet("maxmemory", "1");
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The whole client on Redis: with signals, and polling. */
+/** Runs the client's contracts on Redis, with signals and with polling. */
 class RedisClientContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -86,7 +86,7 @@ class RedisClusterAclTest {
 
     @Test
     @DisplayName("the documented permissions are enough")
-    void enough() throws IOException {
+    void theDocumentedPermissionsAreEnough() throws IOException {
         permitAllBut("");
 
         Lease held = get(locks.acquire(REQUEST));
@@ -100,7 +100,7 @@ class RedisClusterAclTest {
 
     @Test
     @DisplayName("without +asking, a lease is not renewed while its slot moves")
-    void asking() throws IOException {
+    void renewalsDuringASlotMoveNeedAsking() throws IOException {
         permitAllBut("+asking");
 
         Lease held = get(locks.acquire(REQUEST));
@@ -117,7 +117,7 @@ class RedisClusterAclTest {
 
     @Test
     @DisplayName("without +cluster|nodes, no node is found")
-    void nodes() throws IOException {
+    void findingNodesNeedsClusterNodes() throws IOException {
         permitAllBut("+cluster|nodes");
 
         StepVerifier.create(locks.acquire(REQUEST.waitTime(Duration.ofSeconds(2))))
@@ -127,7 +127,7 @@ class RedisClusterAclTest {
 
     @Test
     @DisplayName("F9: without +cluster|myid, a hand-off is confirmed by an attempt")
-    void myid() throws IOException {
+    void confirmsAHandOffWithoutClusterMyid() throws IOException {
         permitAllBut("+cluster|myid");
         handsOff();
         await(
@@ -137,7 +137,7 @@ class RedisClusterAclTest {
 
     @Test
     @DisplayName("the documented permissions are enough for a hand-off")
-    void enoughToHandOff() throws IOException {
+    void theDocumentedPermissionsAreEnoughForAHandOff() throws IOException {
         permitAllBut("");
         handsOff();
         assertThat(nodes).noneMatch(node -> RedisAclTest.refused(node).contains("cluster"));

@@ -41,7 +41,7 @@ class RedisClusterDeathTest {
     @Test
     @DisplayName(
             "B6, B7: a dead master's leases end in time with documented errors, and other renewals are not delayed")
-    void withoutReplica() {
+    void aDeadMastersLeasesEndInTimeWithoutAReplica() {
         try (RedisCluster cluster = RedisCluster.start();
                 Locks locks = new Locks(cluster)) {
             List<Lease> doomed = locks.acquire(namesOn(0), LEASE);
@@ -79,7 +79,7 @@ class RedisClusterDeathTest {
 
     @Test
     @DisplayName("A7, B6, D1: if a replica takes over, a dead master's leases continue, and tokens rise")
-    void withReplica() {
+    void leasesContinueIfAReplicaTakesOver() {
         try (RedisCluster cluster = RedisCluster.startWithReplicas();
                 Locks locks = new Locks(cluster)) {
             List<Lease> held = locks.acquire(namesOn(0), PATIENCE);
@@ -95,7 +95,7 @@ class RedisClusterDeathTest {
 
     @Test
     @DisplayName("F6: a client subscribes at another node when its pub/sub node dies, and its waiters continue")
-    void listenedNodeDies() {
+    void resubscribesAtAnotherNodeIfThePubSubNodeDies() {
         try (RedisCluster cluster = RedisCluster.start();
                 Locks holder = new Locks(cluster);
                 Locks waiter = new Locks(cluster);

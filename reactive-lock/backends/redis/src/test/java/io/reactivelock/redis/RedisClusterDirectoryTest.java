@@ -52,7 +52,7 @@ class RedisClusterDirectoryTest {
 
     @Test
     @DisplayName("O3: an operator can list, revoke and free a lock while its slot moves")
-    void movingSlot() {
+    void listsAndRevokesWhileTheSlotMoves() {
         LockDirectory directory = backend.directory().orElseThrow();
         Holder holder = holder();
         token(get(backend.tryAcquire(new AcquireCommand("moving", holder, Duration.ofMinutes(10), 0, 1))));

@@ -139,7 +139,7 @@ class RedisClusterLocksTest {
 
     @Test
     @DisplayName("a release hands the lock to one waiter, even if its client subscribes at another node")
-    void callsOverTheBus() {
+    void handsOffToAClientThatSubscribesAtAnotherNode() {
         for (int i = 0; i < 6; i++) {
             String name = "called-" + i;
             Holder owner = holder();
@@ -174,7 +174,7 @@ class RedisClusterLocksTest {
 
     @Test
     @DisplayName("F9: a hand-off by another node than the waiter's carries no time, because their clocks differ")
-    void handOffAfterAMove() {
+    void aHandOffByAnotherNodeCarriesNoTime() {
         String name = "moved";
         Holder owner = holder();
         Holder silent = holder();
@@ -236,7 +236,7 @@ class RedisClusterLocksTest {
 
     @Test
     @DisplayName("A3: a cancelled attempt that was not written is never written")
-    void cancelledBeforeWritten() {
+    void neverWritesACancelledAttempt() {
         try (RedisServer node = RedisServer.start("cluster-enabled yes");
                 TcpProxy proxy = TcpProxy.to(node.host(), node.port())) {
             RedisClient plain = RedisClient.create(node.uri());

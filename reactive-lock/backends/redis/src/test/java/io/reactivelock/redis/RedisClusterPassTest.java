@@ -61,7 +61,7 @@ class RedisClusterPassTest {
 
     @Test
     @DisplayName("O2: a pass reads every master and no replica, also on a connection that prefers replicas")
-    void mastersOnly() {
+    void aPassReadsOnlyMasters() {
         List<String> names = take("masters:", 30);
         List<RedisCommands<String, String>> nodes =
                 IntStream.range(0, 6).mapToObj(this::node).toList();
@@ -82,7 +82,7 @@ class RedisClusterPassTest {
 
     @Test
     @DisplayName("O2: a pass starts again when a replica has replaced a master, and still finds every lock")
-    void failover() {
+    void aPassRestartsAfterAFailover() {
         List<String> names = take("failover:", 3 * 2 * KeyScan.KEYS_PER_STEP);
         LockListing listing = backend.directory().orElseThrow().listing().orElseThrow();
         ListedPage first = get(listing.list("failover:", null));

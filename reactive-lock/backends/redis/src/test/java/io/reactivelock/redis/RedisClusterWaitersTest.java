@@ -159,7 +159,7 @@ class RedisClusterWaitersTest {
 
     @Test
     @DisplayName("F12: only the first waiter of a queue is quiet, and only in a client that listens and has many")
-    void staysAwake() {
+    void onlyTheFirstWaiterOfABusyListeningClientIsQuiet() {
         take("a", LONG);
         assertThat(enqueue("a", waiter, RARELY).checkAfter()).as("few waiters").isEqualTo(RARELY);
         addManyWaiters();

@@ -63,7 +63,7 @@ class RedisCodecTest {
     @ParameterizedTest
     @MethodSource("foreign")
     @DisplayName("F1: a pub/sub codec that would lose hand-offs is rejected at once, with the reason")
-    void refused(RedisCodec<String, String> codec) {
+    void rejectsAPubSubCodecThatWouldLoseHandOffs(RedisCodec<String, String> codec) {
         try (StatefulRedisConnection<String, String> connection = fixture.client.connect(StringCodec.UTF8);
                 StatefulRedisPubSubConnection<String, String> pubSub = fixture.client.connectPubSub(codec)) {
             assertThatIllegalArgumentException()
@@ -76,14 +76,14 @@ class RedisCodecTest {
     @ParameterizedTest
     @MethodSource("foreign")
     @DisplayName("F3: connections for commands and renewals may have any codec")
-    void anyCodecForCommands(RedisCodec<String, String> codec) {
+    void acceptsAnyCodecForCommands(RedisCodec<String, String> codec) {
         assertHandsOff(codec, StringCodec.UTF8);
     }
 
     @ParameterizedTest
     @MethodSource("plain")
     @DisplayName("F3: a connection for pub/sub may have any codec that keeps text as it is")
-    void plainCodecForPubSub(RedisCodec<String, String> codec) {
+    void acceptsAPlainTextCodecForPubSub(RedisCodec<String, String> codec) {
         assertHandsOff(StringCodec.UTF8, codec);
     }
 

@@ -89,7 +89,7 @@ class RedisConnectionTest {
     @ParameterizedTest
     @MethodSource("backends")
     @DisplayName("connect opens all connections in advance, and later calls use them")
-    void opensAhead(Function<RedisConnectionTest, RedisLockBackend> factory) {
+    void connectOpensAllConnections(Function<RedisConnectionTest, RedisLockBackend> factory) {
         RedisLockBackend backend = factory.apply(this);
 
         backend.connect().block(PATIENCE);
@@ -109,7 +109,7 @@ class RedisConnectionTest {
     @ParameterizedTest
     @MethodSource("backends")
     @DisplayName("a connection that could not be opened is tried again at the next call")
-    void opensAgain(Function<RedisConnectionTest, RedisLockBackend> factory) {
+    void retriesAConnectionThatFailedToOpen(Function<RedisConnectionTest, RedisLockBackend> factory) {
         RedisLockBackend backend = factory.apply(this);
         proxy.refuse();
         StepVerifier.create(backend.tryAcquire(command("a", holder())))
@@ -221,7 +221,7 @@ class RedisConnectionTest {
 
     @Test
     @DisplayName("without a connection for pub/sub, the backend is no wait queue")
-    void polling() {
+    void hasNoWaitQueueWithoutPubSub() {
         try (StatefulRedisConnection<String, String> connection = client.connect()) {
             LockBackend backend = RedisLockBackend.polling(connection, "polled");
 

@@ -51,7 +51,7 @@ class RedisCostTest {
 
     @Test
     @DisplayName("a free cycle is two script calls, and publishes nothing")
-    void freeCycle() {
+    void aFreeCycleIsTwoScriptCalls() {
         Holder first = holder();
         fixture.enqueue("a", first);
         fixture.release("a", first);
@@ -67,7 +67,7 @@ class RedisCostTest {
 
     @Test
     @DisplayName("F3: a release wakes one of many waiters, at a cost that does not depend on their number")
-    void release() {
+    void aReleaseWakesOneWaiterAtConstantCost() {
         Holder owner = holder();
         fixture.tryAcquire("a", owner);
         Map<String, Long> cost = new HashMap<>();
@@ -92,7 +92,7 @@ class RedisCostTest {
 
     @Test
     @DisplayName("F1: a heartbeat is one script call, for any number of waiters")
-    void heartbeat() {
+    void aHeartbeatIsOneScriptCall() {
         fixture.enqueue("a", holder());
         Flux.range(0, 1_000)
                 .flatMap(i -> fixture.backend.enqueue(command("a", holder()), SILENCE))
@@ -122,7 +122,7 @@ class RedisCostTest {
 
     @Test
     @DisplayName("D5: a held lock takes at most 220 bytes in Redis, and a released lock 160")
-    void memory() {
+    void aLockTakesAtMost220Bytes() {
         String name = "order:".repeat(7);
         Holder holder = holder();
 
@@ -147,7 +147,7 @@ class RedisCostTest {
 
     @Test
     @DisplayName("600 leases are renewed by three script calls")
-    void renewal600() {
+    void renews600LeasesInThreeScriptCalls() {
         List<Renewal> renewals = get(Flux.range(0, 600)
                 .map(i -> renewal("n" + i, holder()))
                 .flatMap(renewal -> fixture.backend

@@ -44,7 +44,7 @@ class RedisDeclaredKeysTest {
 
     @Test
     @DisplayName("locks, heartbeats, permits, notes, the directory and the bridge touch declared keys only")
-    void oneMaster() throws IOException {
+    void scriptsTouchOnlyDeclaredKeys() throws IOException {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
             assertThat(usedKeys(server, fixture))
@@ -59,7 +59,7 @@ class RedisDeclaredKeysTest {
 
     @Test
     @DisplayName("shards behind one address: the first CROSSSLOT is handled and remembered")
-    void shards() throws IOException {
+    void handlesAndRemembersACrossSlotError() throws IOException {
         try (RedisServer server = RedisServer.start("cluster-enabled yes");
                 RedisFixture fixture = new RedisFixture(server)) {
             fixture.redis().clusterAddSlots(IntStream.range(0, 16_384).toArray());

@@ -63,7 +63,7 @@ class RedisDirectoryTest {
     @ParameterizedTest
     @ValueSource(strings = {"locks", "permits", "bridge", "polling"})
     @DisplayName("O3: the memory of an earlier release does not let a revoked holder release")
-    void releaseOfARevokedHolder(String kind) {
+    void aRevokedHolderCannotRelease(String kind) {
         LockBackend backend = switch (kind) {
             case "locks" -> fixture.backend;
             case "permits" -> permits;
@@ -84,7 +84,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O3: a revocation changes only the holder, and still answers the previous holder's repeated release")
-    void keepsTheRest() {
+    void aRevocationChangesOnlyTheHolder() {
         Holder previous = holder();
         fixture.tryAcquire("a", previous);
         fixture.release("a", previous);
@@ -101,7 +101,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O3: a late release does not free a later revoked grant of the same holder")
-    void lateRelease() {
+    void aLateReleaseLeavesALaterRevocationAlone() {
         Holder holder = holder();
         get(fixture.backend.tryAcquire(lasting("a", holder)));
         ListedHold first = hold(locks, "a");
@@ -116,7 +116,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O1, O3: an ended lease is no hold, and no late renewal revives it after a revocation")
-    void endedLease() {
+    void anEndedLeaseIsNotListedOrRevived() {
         Holder holder = holder();
         get(fixture.backend.tryAcquire(lasting("a", holder)));
         get(fixture.backend.tryAcquire(lasting("awaited", holder())));
@@ -133,7 +133,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O1: ages come from the server's clock, and a token ahead of that clock has none")
-    void ages() {
+    void derivesAgesFromTheServersClock() {
         Duration before = fixture.serverTime();
         get(fixture.backend.tryAcquire(lasting("a", holder())));
         get(fixture.backend.enqueue(lasting("a", holder()), LONG));
@@ -155,7 +155,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O2: a pass keeps odd names, and skips foreign keys, notes, queues and other prefixes")
-    void foreignKeys() {
+    void aPassSkipsForeignKeys() {
         List<String> odd = List.of("}", "%7D", "%", "{a}:wait", "a}:permits", "a b\nc");
         for (String name : odd) {
             get(fixture.backend.tryAcquire(lasting(name, holder())));
@@ -186,7 +186,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("a malformed cursor fails at call time")
-    void malformedCursor() {
+    void rejectsAMalformedCursor() {
         assertThatThrownBy(() -> locks.listing().orElseThrow().list("", "0 COUNT 1000000"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("previous step");
@@ -194,7 +194,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O3: a revocation ends one hold of permits, and its release serves the waiters that fit")
-    void severalHolds() {
+    void revokesOneOfSeveralHoldsOfPermits() {
         List<Holder> holders = Stream.generate(RedisFixture::holder).limit(6).toList();
         List<Integer> counts = List.of(1, 2, 1, 1, 1, 1);
         for (int i = 0; i < holders.size(); i++) {
@@ -228,7 +228,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O3: of two revoked grants of one holder's permits, a release frees the named one")
-    void twoGrantsOfOneHolder() {
+    void releasesTheNamedOfTwoRevokedGrants() {
         AcquireCommand command = new AcquireCommand("a", holder(), LONG, 0, 1, new Permits(1, 2));
         get(permits.tryAcquire(command));
         ListedHold first = hold(permitDirectory, "a");
@@ -244,7 +244,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O2, O3: a bridge lists and revokes the lock of a first-release client")
-    void legacyHolder() {
+    void revokesTheLockOfALegacyClient() {
         RedisLockBackend bridge = bridge();
         LockDirectory directory = bridge.directory().orElseThrow();
         String stem = fixture.prefix + "-old:{a}";
@@ -267,7 +267,7 @@ class RedisDirectoryTest {
 
     @Test
     @DisplayName("O1: a bridge that has only the legacy lock is a waiter, not the holder")
-    void bridgedWaiter() {
+    void listsABridgeWithOnlyTheLegacyLockAsAWaiter() {
         RedisLockBackend bridge = bridge();
         Holder owner = holder();
         List<Holder> waiters = List.of(holder(), holder());

@@ -87,7 +87,7 @@ class RedisErrorsTest {
                 "TRANSIENT | ERR Error running script (call to f_x): @user_script:1: Script killed by user with SCRIPT KILL...",
                 "UNKNOWN | EXECABORT not one of ours"
             })
-    void errorReplies(Kind kind, String reply) {
+    void classifiesErrorReplies(Kind kind, String reply) {
         LockBackendException mapped =
                 RedisErrors.map("a", RedisErrors.UNNAMED, ExceptionFactory.createExecutionException(reply));
 
@@ -111,7 +111,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    void failuresOfTheConnection() {
+    void classifiesConnectionFailures() {
         assertThat(kind(new RedisCommandTimeoutException("late"))).isEqualTo(UNKNOWN);
         assertThat(kind(new IOException("Connection reset by peer"))).isEqualTo(UNKNOWN);
         assertThat(kind(new RedisException("Connection disconnected"))).isEqualTo(UNKNOWN);
@@ -125,7 +125,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("G8, C7: after the user has shut the client down, every call fails permanently, and close still works")
-    void clientThatWasShutDown() {
+    void failsPermanentlyAfterTheClientWasShutDown() {
         try (RedisServer server = RedisServer.start()) {
             RedisClient client = RedisClient.create(server.uri());
             LockClient locks = LockClient.create(RedisLockBackend.create(client));
@@ -145,7 +145,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("G7: a command that cannot be sent fails, and is not buffered for a reconnect")
-    void nothingIsKeptForAServerThatIsGone() {
+    void buffersNoCommandForAReconnect() {
         try (RedisServer server = RedisServer.start();
                 TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
             RedisLockBackend backend = RedisLockBackend.create(RedisURI.create(proxy.host(), proxy.port()));
@@ -177,7 +177,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    void outOfMemory() {
+    void aFullServerRefusesGrantsButRenewsAndReleases() {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
             Holder holder = holder();
@@ -199,7 +199,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("A8: a replica grants nothing")
-    void replica() {
+    void aReplicaGrantsNothing() {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
             fixture.redis().replicaof("127.0.0.1", 1);
@@ -212,7 +212,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("A8: a writable replica grants nothing until it is promoted, also after a reconnect")
-    void writableReplica() {
+    void aWritableReplicaGrantsNothingUntilPromoted() {
         try (RedisServer server = RedisServer.start("replica-read-only no");
                 TcpProxy proxy = TcpProxy.to(server.host(), server.port());
                 RedisFixture fixture = new RedisFixture(server)) {
@@ -256,7 +256,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    void tooFewReplicas() {
+    void reportsTooFewReplicasAsTransient() {
         try (RedisServer server = RedisServer.start("min-replicas-to-write 1");
                 RedisFixture fixture = new RedisFixture(server)) {
             // Redis ignores the setting in scripts before 6.2.7
@@ -269,7 +269,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    void clusterWithoutSlots() {
+    void reportsAClusterWithoutSlotsAsTransient() {
         try (RedisServer server = RedisServer.start("cluster-enabled yes");
                 RedisFixture fixture = new RedisFixture(server)) {
             assertFails(fixture, TRANSIENT, "CLUSTERDOWN");
@@ -277,7 +277,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    void serverWithoutScripts() {
+    void reportsAServerWithoutScriptsAsPermanent() {
         try (RedisServer server = RedisServer.start("rename-command EVALSHA \"\"");
                 RedisFixture fixture = new RedisFixture(server)) {
             assertFails(fixture, PERMANENT, "lacks Lua scripts");
@@ -286,7 +286,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("A7: a server that will always refuse the scripts causes a permanent error")
-    void scriptsWithoutTime() {
+    void reportsRefusedScriptsAsPermanent() {
         try (RedisServer server = RedisServer.start("lua-replicate-commands no");
                 RedisFixture fixture = new RedisFixture(server)) {
             // Redis ignores the setting since 7.0
@@ -301,7 +301,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("A7, G8: a refused command does not affect the other commands of its batch")
-    void failsAlone() {
+    void aRefusedCommandDoesNotAffectItsBatch() {
         try (RedisServer server = RedisServer.start("user locks on >secret ~* &* +@all -set");
                 RedisFixture fixture = new RedisFixture(server)) {
             RedisLockBackend limited = RedisLockBackend.create(
@@ -328,7 +328,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    void userWithoutPermission() {
+    void reportsAMissingPermissionAsPermanent() {
         try (RedisServer server = RedisServer.start("user default on nopass ~* &* +@all -evalsha");
                 RedisFixture fixture = new RedisFixture(server)) {
             assertFails(fixture, PERMANENT, "NOPERM");
@@ -337,7 +337,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("the permissions that the documentation names are enough")
-    void documentedPermissions() {
+    void theDocumentedPermissionsAreEnough() {
         String rights =
                 "~limited:* &limited:* +eval +evalsha +get +mget +set +psetex +pexpire +pttl +time +zadd +zrank +zcard +zrem +zpopmin +hset +hget +hdel"
                         + " +publish +subscribe +unsubscribe";
@@ -365,7 +365,7 @@ class RedisErrorsTest {
     }
 
     @Test
-    void wrongPassword() {
+    void reportsAWrongPasswordAsPermanent() {
         try (RedisServer server = RedisServer.start("requirepass secret")) {
             RedisLockBackend backend = RedisLockBackend.create("redis://wrong@" + server.host() + ":" + server.port());
             assertFails(backend, PERMANENT, "WRONGPASS");
@@ -375,7 +375,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("a server that is down causes a transient failure, and is found again after its restart")
-    void serverDown() {
+    void reportsAnUnreachableServerAndFindsItAgain() {
         RedisServer server = RedisServer.start();
         RedisLockBackend backend = RedisLockBackend.create(server.uri());
         server.close();
@@ -410,7 +410,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("A4: a command that timed out may have taken effect")
-    void timeOut() {
+    void reportsATimeoutAsUnknown() {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
             fixture.client.setOptions(ClientOptions.builder()
@@ -426,7 +426,7 @@ class RedisErrorsTest {
 
     @Test
     @DisplayName("a closed backend fails with a permanent error that names the reason")
-    void closed() {
+    void aClosedBackendFailsPermanently() {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
             fixture.tryAcquire("warm", holder());

@@ -59,7 +59,7 @@ class RedisFailoverTest {
 
     @Test
     @DisplayName("A7, D1: a lease and a waiter outlast a failover that lost nothing")
-    void failover() {
+    void leaseAndWaiterOutlastAFailover() {
         outlasts(() -> {
             int former = redis.masterPort();
             redis.failOver();
@@ -69,7 +69,7 @@ class RedisFailoverTest {
 
     @Test
     @DisplayName("A7, B6, D1: a lease and a waiter outlast a master that is killed after it replicated them")
-    void killedMaster() {
+    void leaseAndWaiterOutlastAKilledMaster() {
         outlasts(() -> {
             int killed = redis.masterPort();
             redis.killMaster();
@@ -90,7 +90,7 @@ class RedisFailoverTest {
         assertThat(held.isValid()).isTrue();
         long justRenewed =
                 RedisFixture.RETENTION.plus(LEASE_TIME).minusSeconds(1).toMillis();
-        await("the new master was told", () -> master(m -> m.pttl("lock:{a}")) > justRenewed);
+        await("the new master was notified", () -> master(m -> m.pttl("lock:{a}")) > justRenewed);
         assertThat(get(held.release())).isTrue();
         Lease next = get(waiting);
         assertThat(next.token().value()).isGreaterThan(held.token().value());
@@ -102,7 +102,7 @@ class RedisFailoverTest {
     @Test
     @DisplayName(
             "B7, D3: a lock that a failover lost is granted again with a higher token, before the first holder notices")
-    void lostWrite() {
+    void grantsALostLockAgainWithAHigherToken() {
         get(holders.acquire(REQUEST).flatMap(Lease::release));
         replicated();
         redis.stopReplication();

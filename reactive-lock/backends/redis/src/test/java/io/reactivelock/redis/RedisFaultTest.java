@@ -127,7 +127,7 @@ class RedisFaultTest implements NetworkFaultContract {
     @ParameterizedTest
     @EnumSource
     @DisplayName("A2: pipelined acquires that are cut off get one grant and one token each")
-    void pipelineCut(Cut cut) {
+    void cutPipelinedAcquiresGetOneGrantEach(Cut cut) {
         List<String> names = List.of("a", "b", "c");
         long before = proxy.replyBytes();
         acquireOnce(names);
@@ -156,7 +156,7 @@ class RedisFaultTest implements NetworkFaultContract {
 
     @Test
     @DisplayName("A3: a cancelled attempt that was not written is never written")
-    void cancelledBeforeWritten() {
+    void neverWritesACancelledAttempt() {
         proxy.refuse();
         long refused = proxy.accepted();
         proxy.cut(Cut.FIN);
@@ -177,7 +177,7 @@ class RedisFaultTest implements NetworkFaultContract {
 
     @Test
     @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock after their compensation")
-    void cancelledAnywhere() {
+    void aCancelAtAnyMomentLeavesNoLock() {
         int attempts = 5_000;
         Flux.range(0, attempts)
                 .flatMap(
@@ -200,7 +200,7 @@ class RedisFaultTest implements NetworkFaultContract {
 
     @Test
     @DisplayName("A3: attempts that are cancelled while the server is paused leave no lock after their compensation")
-    void cancelledWhilePaused() {
+    void aCancelDuringAServerPauseLeavesNoLock() {
         fixture.redis().clientPause(200);
         Flux.range(0, 500)
                 .flatMap(
@@ -233,7 +233,7 @@ class RedisFaultTest implements NetworkFaultContract {
 
     @Test
     @DisplayName("B6: the results of a successful renewal call arrive before the errors of failed calls")
-    void renewalsFailApart() {
+    void reportsSuccessfulRenewalsBeforeErrors() {
         List<Renewal> threeCalls = get(Flux.range(0, 600)
                 .map(i -> renewal("n" + i, holder()))
                 .flatMap(renewal -> backend.tryAcquire(command(renewal.name(), renewal.holder()))
@@ -259,7 +259,7 @@ class RedisFaultTest implements NetworkFaultContract {
     @Test
     @Tag("nightly")
     @DisplayName("O2: a step whose reply is cut off after any byte is repeated, and reports the right locks")
-    void stepCut() {
+    void repeatsAStepWhoseReplyIsCut() {
         try (RedisServer server = RedisServer.start();
                 TcpProxy own = TcpProxy.to(server.host(), server.port())) {
             RedisClient operator = RedisClient.create(RESOURCES, RedisURI.create(own.host(), own.port()));
@@ -288,7 +288,7 @@ class RedisFaultTest implements NetworkFaultContract {
 
     @Test
     @DisplayName("O2: a renewal does not wait for a step")
-    void renewalPassesAStep() {
+    void aRenewalDoesNotWaitForAStep() {
         Holder holder = holder();
         token(get(backend.tryAcquire(new AcquireCommand("a", holder, Duration.ofHours(1), 0, 1))));
         proxy.connections().get(0).holdReplies(); // the connection for commands opens first

@@ -45,7 +45,7 @@ class RedisHeartbeatTest {
 
     @Test
     @DisplayName("F1: a client receives its heartbeat, or a recheck if the server has forgotten it")
-    void isHeard() {
+    void aClientReceivesItsHeartbeatOrARecheck() {
         StepVerifier.create(fixture.backend.signals())
                 .expectNext(new WaitSignal.Recheck())
                 .then(this::beat)
@@ -116,7 +116,7 @@ class RedisHeartbeatTest {
 
     @Test
     @DisplayName("one heartbeat hands on all expired locks, a hundred per call")
-    void handsOnMany() {
+    void oneHeartbeatHandsOnAllExpiredLocks() {
         List<String> names = IntStream.range(0, 250).mapToObj(i -> "n" + i).toList();
         Holder waiter = holder();
         for (String name : names) {
@@ -189,7 +189,7 @@ class RedisHeartbeatTest {
 
     @Test
     @DisplayName("G7: a lock without waiters leaves the watched set")
-    void leavesNothing() {
+    void stopsWatchingALockWithoutWaiters() {
         handsOnAnUnclaimedLock();
         assertThat(fixture.redis().pttl(watched())).isNotEqualTo(-1);
         assertThat(fixture.redis().pttl(fixture.backend.channel())).isNotEqualTo(-1);

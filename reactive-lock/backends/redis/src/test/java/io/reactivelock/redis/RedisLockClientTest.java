@@ -55,7 +55,7 @@ class RedisLockClientTest {
 
     @Test
     @DisplayName("D1: clients that take turns lose no increment of an unprotected counter, and tokens rise")
-    void excludes() {
+    void clientsExcludeEachOtherWithRisingTokens() {
         List<LockClient> clients = Stream.generate(() -> LockClient.create(fixture.otherBackend()))
                 .limit(3)
                 .toList();
@@ -83,7 +83,7 @@ class RedisLockClientTest {
 
     @Test
     @DisplayName("F1: a waiter finds the free lock by itself if no signal arrives")
-    void signalsLost() {
+    void aWaiterFindsTheFreeLockWithoutASignal() {
         try (TcpProxy proxy = TcpProxy.to(server.host(), server.port());
                 StatefulRedisConnection<String, String> connection = fixture.client.connect();
                 StatefulRedisPubSubConnection<String, String> pubSub =
@@ -108,7 +108,7 @@ class RedisLockClientTest {
 
     @Test
     @DisplayName("F2: a waiter gets a dead holder's lock when the lease expires")
-    void holderDied() {
+    void aWaiterGetsADeadHoldersLock() {
         get(fixture.backend.tryAcquire(new AcquireCommand("a", holder(), Duration.ofMillis(300), 0, 1)));
 
         Lease lease = get(locks.acquire(REQUEST));
@@ -119,7 +119,7 @@ class RedisLockClientTest {
 
     @Test
     @DisplayName("a server that is too slow is a documented error within the deadline, and leaves no lock")
-    void tooSlow() {
+    void reportsASlowServerWithinTheDeadline() {
         get(fixture.backend.tryAcquire(command("warm", holder())));
         fixture.redis().clientPause(2_000);
 
@@ -129,12 +129,12 @@ class RedisLockClientTest {
                     assertThat(((LockBackendException) e).isOutcomeUnknown()).isTrue();
                 });
 
-        RedisFixture.await("the lock was given back", () -> !fixture.isHeld("a"));
+        RedisFixture.await("the lock was released", () -> !fixture.isHeld("a"));
     }
 
     @Test
     @DisplayName("a server that is down is a documented error within the deadline")
-    void down() {
+    void reportsAnUnreachableServerWithinTheDeadline() {
         RedisServer stopped = RedisServer.start();
         LockClient client = LockClient.create(
                 RedisLockBackend.create(stopped.uri()),
@@ -152,7 +152,7 @@ class RedisLockClientTest {
 
     @Test
     @DisplayName("G2: an undelivered lease is released, whenever its acquire is cancelled")
-    void cancelledAcquires() {
+    void releasesAnUndeliveredLease() {
         // connects first, or all acquires would be cancelled before the server sees one
         get(locks.acquire(REQUEST).flatMap(Lease::release));
         Long taken = Flux.range(0, 3_000)

@@ -57,7 +57,7 @@ class RedisLocksTest {
     }
 
     @Test
-    void saysForHowLongAnotherHolderHasIt() {
+    void reportsTheRemainingLeaseOfAnotherHolder() {
         fixture.tryAcquire("a", holder());
 
         Busy busy = (Busy) fixture.tryAcquire("a", holder());
@@ -180,7 +180,7 @@ class RedisLocksTest {
 
     @Test
     @DisplayName("D5: the last token is kept for an hour beyond the lease, or as the option says")
-    void retention() {
+    void keepsTheLastTokenForTheRetentionTime() {
         Holder holder = holder();
         fixture.tryAcquire("a", holder);
         fixture.release("a", holder);
@@ -244,7 +244,7 @@ class RedisLocksTest {
 
     @Test
     @DisplayName("A9: a foreign value is an error, and is not overwritten")
-    void foreignLockValue() {
+    void rejectsAForeignValue() {
         fixture.redis().set(fixture.lockKey("a"), "mine", SetArgs.Builder.px(60_000));
 
         assertPermanent("a", "something else is stored");
@@ -255,7 +255,7 @@ class RedisLocksTest {
 
     @Test
     @DisplayName("A9: a key without expiry is an error, and is not overwritten")
-    void lockKeyWithoutExpiry() {
+    void rejectsAKeyWithoutExpiry() {
         String value = "1234567890123456-abc" + "0123456789abcdef" + "0003600";
         fixture.redis().set(fixture.lockKey("a"), value);
 
@@ -265,7 +265,7 @@ class RedisLocksTest {
 
     @Test
     @DisplayName("A9: a lock key of another type is an error, and is not overwritten")
-    void lockKeyOfAnotherType() {
+    void rejectsAKeyOfAnotherType() {
         fixture.redis().lpush(fixture.lockKey("a"), "x");
 
         assertPermanent("a", "something else is stored");
@@ -341,7 +341,7 @@ class RedisLocksTest {
 
     @Test
     @DisplayName("G3: nothing is sent before subscription, and every subscription sends")
-    void isLazy() {
+    void sendsOnlyOnSubscription() {
         Holder holder = holder();
         var attempt = fixture.backend.tryAcquire(command("a", holder));
         assertThat(fixture.redis().exists(fixture.lockKey("a"))).isZero();
@@ -397,7 +397,7 @@ class RedisLocksTest {
                 "1234567890123456-abc0123456789abcdef0003600 x"
             })
     @DisplayName("A9: a value that only resembles a lock is an error, and is not overwritten")
-    void almostALock(String value) {
+    void rejectsAValueThatOnlyResemblesALock(String value) {
         fixture.redis().set(fixture.lockKey("a"), value, SetArgs.Builder.px(60_000));
 
         assertPermanent("a", "something else is stored");

@@ -33,7 +33,7 @@ class RedisMessagesTest {
     private static final String SECRET = "topsecret";
 
     @Test
-    void serverDown() {
+    void namesAnUnreachableServerWithoutItsPassword() {
         RedisServer server = RedisServer.start();
         String address = server.host() + ":" + server.port();
         server.close();
@@ -50,7 +50,7 @@ class RedisMessagesTest {
     }
 
     @Test
-    void refusedLogin() {
+    void explainsARefusedLogin() {
         try (RedisServer server = RedisServer.start("requirepass another")) {
             String address = server.host() + ":" + server.port();
             assertThat(message(RedisLockBackend.create("redis://" + address)))
@@ -62,7 +62,7 @@ class RedisMessagesTest {
     }
 
     @Test
-    void missingRight() {
+    void namesAMissingPermission() {
         try (RedisServer server = RedisServer.start("user default on nopass ~* &* +@all -evalsha")) {
             assertThat(message(RedisLockBackend.create(server.uri())))
                     .contains("this Redis user lacks a right", "evalsha", server.host() + ":" + server.port());
@@ -71,7 +71,7 @@ class RedisMessagesTest {
 
     @Test
     @DisplayName("a database number without the permission for SELECT names +select")
-    void missingSelect() {
+    void namesTheMissingSelectPermission() {
         try (RedisServer server = RedisServer.start("user default on nopass ~* &* +@all -select")) {
             assertThat(message(RedisLockBackend.create("redis://" + server.host() + ":" + server.port() + "/3")))
                     .contains("the database number in the Redis URI needs +select");
@@ -79,7 +79,7 @@ class RedisMessagesTest {
     }
 
     @Test
-    void tlsOnOneSide() {
+    void explainsTlsOnOnlyOneSide() {
         try (RedisServer server = RedisServer.start()) {
             String address = server.host() + ":" + server.port();
             assertThat(message(RedisLockBackend.create("rediss://" + address + "?timeout=1s")))
@@ -88,7 +88,7 @@ class RedisMessagesTest {
     }
 
     @Test
-    void unknownHost() {
+    void namesAnUnknownHost() {
         ClientResources resources =
                 ClientResources.builder().addressResolverGroup(new NoHosts()).build();
         RedisClient client = RedisClient.create(resources, "redis://locks:" + SECRET + "@redis.invalid");
@@ -116,7 +116,7 @@ class RedisMessagesTest {
     }
 
     @Test
-    void addressesOfSentinels() {
+    void namesTheSentinelsWithoutThePassword() {
         assertThat(FailureText.address(RedisURI.create("redis-sentinel://" + SECRET + "@a:1,b:2#main")))
                 .isEqualTo("sentinels a:1, b:2, master main");
     }

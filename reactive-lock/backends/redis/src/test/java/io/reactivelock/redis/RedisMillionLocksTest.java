@@ -44,7 +44,7 @@ class RedisMillionLocksTest {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     @DisplayName("O2: a pass finds all held locks of a huge store in bounded steps, and no free one")
-    void million() {
+    void aPassFindsAllHeldLocksInBoundedSteps() {
         try (RedisServer server = RedisServer.start();
                 RedisFixture fixture = new RedisFixture(server)) {
             Holder holder = holder();

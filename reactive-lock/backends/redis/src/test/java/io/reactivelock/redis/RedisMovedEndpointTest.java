@@ -33,7 +33,7 @@ class RedisMovedEndpointTest implements MovedEndpointContract {
 
     @Test
     @DisplayName("G10: a silent subscription is replaced, also on the user's client")
-    void silentSubscription() {
+    void replacesASilentSubscription() {
         try (RedisServer server = RedisServer.start();
                 TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
             RedisClient client = RedisClient.create("redis://" + proxy.host() + ":" + proxy.port());

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class RedisNativeImageTest {
     @Test
     @DisplayName("a native image keeps each script")
-    void resources() throws IOException, URISyntaxException {
+    void hintsListAllResources() throws IOException, URISyntaxException {
         NativeImageHints.nameAllResources(RedisScript.class, "reactive-lock-redis");
     }
 }

@@ -58,7 +58,7 @@ class RedisOptionsTest {
     @ParameterizedTest
     @MethodSource("backends")
     @DisplayName("user, password, client name and database")
-    void identity(Function<RedisOptionsTest, Function<String, RedisLockBackend>> factory) {
+    void appliesLoginClientNameAndDatabase(Function<RedisOptionsTest, Function<String, RedisLockBackend>> factory) {
         RedisLockBackend backend = factory.apply(this)
                 .apply("redis://locks:se%25cret@" + server.host() + ":" + server.port() + "/3?clientName=orders");
 
@@ -82,7 +82,7 @@ class RedisOptionsTest {
     @ParameterizedTest
     @MethodSource("backends")
     @DisplayName("A4: the command timeout ends a call with an unknown outcome")
-    void timeout(Function<RedisOptionsTest, Function<String, RedisLockBackend>> factory) {
+    void appliesTheCommandTimeout(Function<RedisOptionsTest, Function<String, RedisLockBackend>> factory) {
         RedisLockBackend backend = factory.apply(this).apply(server.uri() + "?timeout=200ms");
         get(backend.tryAcquire(command("warm", holder())));
         redis.clientPause(20_000);

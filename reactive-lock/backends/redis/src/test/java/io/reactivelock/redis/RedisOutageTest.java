@@ -68,11 +68,11 @@ class RedisOutageTest {
 
     @Test
     @DisplayName("G7: acquires that fail in an outage leave no objects behind")
-    void keepsNothing() {
+    void failedAcquiresLeaveNoObjectsBehind() {
         fail(500);
         long before = liveObjects();
         fail(4_000);
-        await("what is kept of 4,000 acquires is less than 400 objects", () -> liveObjects() - before < 400);
+        await("4,000 acquires leave fewer than 400 objects", () -> liveObjects() - before < 400);
     }
 
     /** Counts the objects of this library and of Lettuce. The JVM collects garbage before it counts. */
@@ -101,7 +101,7 @@ class RedisOutageTest {
     @Timeout(value = 3, unit = TimeUnit.HOURS)
     @EnabledIfSystemProperty(named = "reactivelock.outage.minutes", matches = "\\d+")
     @DisplayName("G7: at 500 acquires per second, the heap grows by at most 20 % after the first minute")
-    void heapOfALongOutage() {
+    void theHeapStaysFlatInALongOutage() {
         List<Long> kilobytes = new ArrayList<>();
         for (int minute = 0; minute < Integer.getInteger("reactivelock.outage.minutes"); minute++) {
             Flux.interval(Duration.ofMillis(20))

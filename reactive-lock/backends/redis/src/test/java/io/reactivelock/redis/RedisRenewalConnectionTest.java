@@ -82,7 +82,7 @@ class RedisRenewalConnectionTest {
     @ParameterizedTest
     @MethodSource("backends")
     @DisplayName("B8: a subscriber that blocks the delivering thread delays no renewal")
-    void blockedThread(Function<RedisRenewalConnectionTest, RedisLockBackend> factory) {
+    void aBlockedSubscriberDelaysNoRenewal(Function<RedisRenewalConnectionTest, RedisLockBackend> factory) {
         LockClient locks = LockClient.create(factory.apply(this));
         List<Lease> leases = leases(locks);
 
@@ -93,7 +93,7 @@ class RedisRenewalConnectionTest {
 
     @Test
     @DisplayName("B8: with the backend's own clients, renewals have their own event loops, also after reconnects")
-    void ownEventLoops() {
+    void renewalsHaveTheirOwnEventLoops() {
         RedisLockBackend backend = RedisLockBackend.create(uri());
         for (int i = 0; i < 3; i++) {
             Holder holder = holder();
@@ -119,7 +119,7 @@ class RedisRenewalConnectionTest {
 
     @Test
     @DisplayName("B8: a connection for commands that does not answer delays no renewal")
-    void silentConnection() {
+    void aSilentCommandConnectionDelaysNoRenewal() {
         LockClient locks = LockClient.create(RedisLockBackend.create(client));
         List<Lease> leases = leases(locks);
         await("both are open", () -> proxy.connections().size() == 2);

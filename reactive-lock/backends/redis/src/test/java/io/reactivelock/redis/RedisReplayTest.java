@@ -151,7 +151,7 @@ class RedisReplayTest {
 
     @Test
     @DisplayName("D10: a grant without its replicas is unknown if its release fails")
-    void reportsAGrantThatWasNotGivenBackAsUnknown() {
+    void reportsAGrantAsUnknownIfItsReleaseFails() {
         proxy.holdReplies();
         CompletableFuture<?> attempt = backend.replicas(1, Duration.ofMillis(1))
                 .tryAcquire(command("a", holder))

@@ -72,7 +72,7 @@ class RedisReplicasTest {
 
     @Test
     @DisplayName("D10: a replicated grant is accepted")
-    void granted() {
+    void acceptsAReplicatedGrant() {
         assertThat(get(backend(PATIENCE).tryAcquire(command("a", holder())))).isInstanceOf(Granted.class);
         assertThat(get(backend(PATIENCE).enqueue(command("b", holder()), CHECK)))
                 .isInstanceOf(Granted.class);
@@ -80,7 +80,7 @@ class RedisReplicasTest {
 
     @Test
     @DisplayName("O1: the directory refuses a replica, and reads the master on a connection that prefers replicas")
-    void directory() {
+    void theDirectoryReadsOnlyTheMaster() {
         get(backend(PATIENCE).tryAcquire(new AcquireCommand("a", holder(), PATIENCE, 0, 1)));
         try (var direct = fixture.client.connect(RedisURI.create(replica.uri()));
                 var preferring =
@@ -99,7 +99,7 @@ class RedisReplicasTest {
 
     @Test
     @DisplayName("O2: a pass starts again on a promoted replica, and still finds every lock")
-    void passAcrossFailover() {
+    void aPassRestartsOnAPromotedReplica() {
         RedisLockBackend replicated = backend(PATIENCE);
         int count = 2 * KeyScan.KEYS_PER_STEP;
         Flux.range(0, count)
@@ -121,7 +121,7 @@ class RedisReplicasTest {
 
     @Test
     @DisplayName("D10: with too few replicas, the attempt fails and leaves no lock")
-    void tooFew() {
+    void failsAndLeavesNoLockWithTooFewReplicas() {
         replica.close();
         LockClient locks = LockClient.create(backend(Duration.ofMillis(50)));
 
@@ -133,13 +133,13 @@ class RedisReplicasTest {
                 })
                 .verify(PATIENCE);
 
-        await("it was given back", () -> !fixture.isHeld("a"));
+        await("the grant was released", () -> !fixture.isHeld("a"));
         locks.close().block(PATIENCE);
     }
 
     @Test
     @DisplayName("D10: a connection that broke while it waited for the replica confirms nothing")
-    void brokenWhileWaiting() {
+    void aBrokenWaitConfirmsNothing() {
         RedisFixture.pause(replica);
         try {
             Holder holder = holder();
@@ -153,7 +153,7 @@ class RedisReplicasTest {
             RedisFixture.resume(replica);
 
             assertThatThrownBy(() -> attempt.block(PATIENCE)).isInstanceOf(LockBackendException.class);
-            await("it was given back", () -> !fixture.isHeld("a"));
+            await("the grant was released", () -> !fixture.isHeld("a"));
         } finally {
             RedisFixture.resume(replica);
         }
@@ -187,7 +187,7 @@ class RedisReplicasTest {
 
     @Test
     @DisplayName("D10: one WAIT runs at a time, and it covers all earlier grants")
-    void oneWaitForMany() {
+    void oneWaitCoversAllEarlierGrants() {
         RedisLockBackend backend = backend(Duration.ofMinutes(2));
         Mono<AttemptResult> first =
                 backend.tryAcquire(command("first", holder())).cache();
@@ -222,7 +222,7 @@ class RedisReplicasTest {
 
     @Test
     @DisplayName("D10: a hand-off is confirmed by an attempt")
-    void handOff() {
+    void confirmsAHandOffWithAnAttempt() {
         RedisLockBackend backend = backend(PATIENCE);
         LockClient locks = LockClient.create(backend);
         Lease held = get(locks.acquire(LockRequest.of("a")));
@@ -242,7 +242,7 @@ class RedisReplicasTest {
 
     @Test
     @DisplayName("invalid replica options are rejected at once")
-    void refused() {
+    void rejectsInvalidReplicaOptions() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> fixture.backend.replicas(0, PATIENCE))
                 .withMessageContaining("1 or more");

@@ -100,7 +100,7 @@ class RedisReshardTest {
 
     @Test
     @DisplayName("a bridge does not grant a lock that an old client holds on the other node")
-    void legacyLock() {
+    void aBridgeRespectsALegacyLockOnTheOtherNode() {
         String legacy = "old:{" + name + "}:lock";
         LockBackend bridge = RedisLockBackend.polling(connection, "lock", "old");
         connection.sync().set(legacy, "0".repeat(32) + ":1", SetArgs.Builder.px(600_000));
@@ -121,7 +121,7 @@ class RedisReshardTest {
 
     @Test
     @DisplayName("A7, D1: a lease is renewed at each stage of the move, its release follows, and its waiter is next")
-    void holding() {
+    void renewsAtEachStageOfTheMove() {
         Lease held = get(holders.acquire(request));
         Mono<Lease> waiting = waiters.acquire(request.waitTime(PATIENCE)).cache();
         Disposable running = waiting.subscribe();
@@ -146,7 +146,7 @@ class RedisReshardTest {
 
     @Test
     @DisplayName("A7: leases of a slot that is half moved are renewed together, on either side")
-    void holdingInADividedSlot() {
+    void renewsOnBothSidesOfAHalfMovedSlot() {
         RedisLockBackend backend = RedisLockBackend.create(client);
         List<Renewal> renewals = Stream.iterate(0, i -> i + 1)
                 .map(i -> name + i)
@@ -176,7 +176,7 @@ class RedisReshardTest {
 
     @Test
     @DisplayName("A7, D1: in a half-moved slot, a lock can be taken, found busy and released on either node")
-    void lockingInADividedSlot() {
+    void locksOnBothSidesOfAHalfMovedSlot() {
         RedisLockBackend backend = RedisLockBackend.create(client);
         List<String> names = Stream.iterate(0, i -> i + 1)
                 .map(i -> name + i)
@@ -214,7 +214,7 @@ class RedisReshardTest {
 
     @Test
     @DisplayName("A7, D1: an acquire finds a slot that has moved, and takes a higher token")
-    void acquiringAfterwards() {
+    void anAcquireFindsAMovedSlot() {
         Lease before = get(holders.acquire(request));
         assertThat(get(before.release())).isTrue();
         cluster.moveSlot(slot(name), to);
@@ -228,7 +228,7 @@ class RedisReshardTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @DisplayName("A7: an acquire during the move gets a grant, at the latest when the move is finished")
-    void acquiringAmid(boolean usedBefore) {
+    void anAcquireDuringTheMoveIsGranted(boolean usedBefore) {
         if (usedBefore) {
             get(holders.acquire(request).flatMap(Lease::release));
         }
@@ -248,7 +248,7 @@ class RedisReshardTest {
 
     @Test
     @DisplayName("A7, C3: a release during the move frees the lock, at the latest when the move is finished")
-    void releasingAmid() {
+    void aReleaseDuringTheMoveFreesTheLock() {
         Lease held = get(holders.acquire(request));
         SlotMove move = cluster.beginMove(slot(name), to);
         move.moveKeys();

@@ -84,13 +84,13 @@ class RedisTlsTest {
 
     @Test
     @DisplayName("the user's client verifies the server with the user's trust store")
-    void trusted() {
+    void verifiesTheServerWithTheUsersTrustStore() {
         assertWorks(SslOptions.builder().trustManager(certificate).build());
     }
 
     @Test
     @DisplayName("the user's client presents its certificate to a server that requires one")
-    void clientCertificate() {
+    void presentsAClientCertificate() {
         configure("tls-auth-clients", "yes");
 
         try {
@@ -112,7 +112,7 @@ class RedisTlsTest {
 
     @Test
     @DisplayName("the backend's own client skips the verification if the URI says so")
-    void unverified() {
+    void skipsVerificationIfTheUriSaysSo() {
         assertWorks(RedisLockBackend.create(uri + "?verifyPeer=NONE"));
     }
 
@@ -130,7 +130,7 @@ class RedisTlsTest {
 
     @Test
     @DisplayName("an untrusted server gets no command")
-    void untrusted() {
+    void sendsNoCommandToAnUntrustedServer() {
         RedisLockBackend backend = RedisLockBackend.create(uri);
 
         StepVerifier.create(backend.tryAcquire(command("a", holder())))

@@ -99,7 +99,7 @@ class RedisWaitQueueTest {
 
     @Test
     @DisplayName("F1: the queue outlives the longest check interval, even if later waiters have shorter ones")
-    void outlivesSilence() {
+    void theQueueOutlivesTheLongestCheckInterval() {
         Duration silence = Duration.ofMinutes(20);
         fixture.tryAcquire("a", holder());
         get(fixture.backend.enqueue(command("a", holder()), silence));
@@ -178,7 +178,7 @@ class RedisWaitQueueTest {
 
     @Test
     @DisplayName("a claim time is limited by the waiter's lease time")
-    void shortLeaseShortClaim() {
+    void limitsTheClaimTimeToTheLeaseTime() {
         Holder owner = holder();
         Holder waiter = holder();
         fixture.enqueue("a", owner);
@@ -317,7 +317,7 @@ class RedisWaitQueueTest {
     }
 
     @Test
-    @DisplayName("F5: leaving gives back a grant")
+    @DisplayName("F5: leaving releases a grant")
     void leavesTheLock() {
         Holder waiter = holder();
         fixture.enqueue("a", waiter);
@@ -350,7 +350,7 @@ class RedisWaitQueueTest {
 
     @Test
     @DisplayName("A9: a foreign value in the queue fails waiters, but not a release")
-    void foreignQueue() {
+    void aForeignQueueFailsWaitersButNotARelease() {
         Holder owner = holder();
         fixture.redis().set(fixture.waitKey("a"), "mine");
         assertThat(fixture.enqueue("a", owner)).isInstanceOf(Granted.class);
@@ -404,7 +404,7 @@ class RedisWaitQueueTest {
 
     @Test
     @DisplayName("F6: a new connection subscribes again, and makes every waiter check")
-    void resubscribes() {
+    void resubscribesOnANewConnection() {
         Holder owner = holder();
         Holder waiter = holder();
         fixture.enqueue("a", owner);
@@ -423,7 +423,7 @@ class RedisWaitQueueTest {
 
     @Test
     @DisplayName("waiters of several clients share one queue, each with one channel")
-    void severalClients() {
+    void severalClientsShareOneQueue() {
         Holder owner = holder();
         Holder waiter = holder();
         fixture.enqueue("a", owner);
