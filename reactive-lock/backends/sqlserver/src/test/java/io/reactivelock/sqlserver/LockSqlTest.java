@@ -14,7 +14,7 @@ import net.sf.jsqlparser.parser.CCJSqlParserUtil;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What can be said of the SQL without a server: that it is SQL, and which parameters it has. */
+/** Checks the syntax and the parameters of the SQL, without a server. */
 class LockSqlTest {
     private static final Pattern PARAMETER = Pattern.compile("@(\\w+)");
 
@@ -43,22 +43,22 @@ class LockSqlTest {
             Set.of("name0", "holder0", "millis0", "name1", "holder1", "millis1"));
 
     @Test
-    @DisplayName("A parser reads each statement, but for the table hints; in the control it refuses a broken one")
-    void isRead() {
+    @DisplayName("A parser accepts each statement without its table hints, and refuses a broken one")
+    void eachStatementParses() {
         for (String sql : STATEMENTS.keySet()) {
             assertThatCode(() -> parse(sql)).as(sql).doesNotThrowAnyException();
         }
         assertThatThrownBy(() -> parse(LockSql.TAKE.replace(" END,", ","))).isInstanceOf(JSQLParserException.class);
     }
 
-    /** It knows no hints but NOLOCK and INDEX. */
+    /** Removes the hints, because the parser knows only NOLOCK and INDEX. */
     private static void parse(String sql) throws JSQLParserException {
         CCJSqlParserUtil.parse(HINTS.matcher(sql).replaceAll(""));
     }
 
     @Test
     @DisplayName("Each statement has the parameters that the backend binds")
-    void hasItsParameters() {
+    void eachStatementHasTheBoundParameters() {
         STATEMENTS.forEach((sql, expected) -> {
             Set<String> found = new TreeSet<>();
             Matcher matcher = PARAMETER.matcher(sql);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.core.publisher.Mono;
 
-/** Runs where {@code -Dreactivelock.sqlserver=r2dbc:mssql://user:password@host/database} names a server. */
+/** Runs if {@code -Dreactivelock.sqlserver=r2dbc:mssql://user:password@host/database} names a server. */
 @Execution(ExecutionMode.CONCURRENT)
 class SqlServerContractTest implements LockListingContract {
     @RegisterExtension

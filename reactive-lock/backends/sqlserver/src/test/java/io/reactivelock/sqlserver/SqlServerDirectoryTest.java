@@ -61,7 +61,7 @@ class SqlServerDirectoryTest {
 
     @Test
     @DisplayName("O1: shows a held row, dates it only by a token that is not ahead, and hides a free row")
-    void readsARow() {
+    void showsAHeldRowAndHidesAFreeOne() {
         script = exchange -> exchange.row(bytes("job"), bytes(holder), hold.token(), SECOND, NOW);
         assertThat(inspect()).isEqualTo(new ListedLock("job", 1, List.of(hold), 0, List.of()));
 
@@ -74,7 +74,7 @@ class SqlServerDirectoryTest {
 
     @Test
     @DisplayName("O2: continues at the row after a full step")
-    void endsAStep() {
+    void continuesAfterAFullStep() {
         int step = LockSql.ROWS_PER_STEP;
         List<ListedLock> rows = IntStream.rangeClosed(0, step)
                 .mapToObj(i -> new ListedLock("n" + i, 1, i % step == 0 ? List.of(hold) : List.of(), 0, List.of()))
@@ -108,7 +108,7 @@ class SqlServerDirectoryTest {
 
     @Test
     @DisplayName("O3: revokes with the holder and its stand-in, and releases only the stand-in")
-    void revokes() {
+    void revokesWithAStandIn() {
         assertThat(directory.revoke("job", hold).block(PATIENCE)).isFalse();
         script = exchange -> exchange.row(hold.token());
         assertThat(directory.revoke("job", hold).block(PATIENCE)).isTrue();

@@ -16,11 +16,11 @@ import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** With the exceptions that r2dbc-mssql makes of each number. */
+/** Uses the exceptions that r2dbc-mssql creates for each error number. */
 class SqlServerErrorsTest {
     @Test
-    @DisplayName("A7: each error is told apart: not now, not ever, or nobody knows")
-    void kinds() {
+    @DisplayName("A7: each error is classified as transient, permanent or unknown")
+    void classifiesErrorsByKind() {
         Map<Throwable, Kind> expected = Map.of(
                 new R2dbcRollbackException("deadlock victim", "40001", 1205), Kind.TRANSIENT,
                 new R2dbcTimeoutException("lock request time out", "S0051", 1222), Kind.TRANSIENT,
@@ -37,8 +37,8 @@ class SqlServerErrorsTest {
     }
 
     @Test
-    @DisplayName("Who loses the race for the first row of a name is told apart")
-    void duplicates() {
+    @DisplayName("A duplicate key from the race for a name's first row is recognised")
+    void recognisesADuplicateKey() {
         R2dbcException duplicate = new R2dbcDataIntegrityViolationException("Violation of PRIMARY KEY", "S0001", 2627);
         assertThat(SqlServerFailure.isDuplicateKey(duplicate)).isTrue();
         assertThat(SqlServerFailure.isDuplicateKey(new R2dbcDataIntegrityViolationException("overflow", "S0002", 8115)))

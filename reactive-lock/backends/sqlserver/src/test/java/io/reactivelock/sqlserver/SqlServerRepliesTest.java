@@ -64,7 +64,7 @@ class SqlServerRepliesTest implements MovedEndpointContract {
 
     @Test
     @DisplayName("accepts a table that another instance creates at the same time")
-    void sharesTheSchema() {
+    void acceptsATableThatAnotherInstanceCreates() {
         script = exchange -> exchange.error(2714, 16);
         backend.createSchema().block(PATIENCE);
 
@@ -74,7 +74,7 @@ class SqlServerRepliesTest implements MovedEndpointContract {
 
     @Test
     @DisplayName("ignores the row of a statement that fails afterwards")
-    void readsToTheEnd() {
+    void ignoresTheRowOfAStatementThatFailsLater() {
         script = exchange -> {
             exchange.row(42L);
             exchange.error(9002, 17);
@@ -98,7 +98,7 @@ class SqlServerRepliesTest implements MovedEndpointContract {
 
     @Test
     @DisplayName("leaves the race for a new name to the primary key, with bounded waits and no range lock")
-    void losesTheFirstRow() {
+    void reportsBusyAfterLosingTheRaceForTheFirstRow() {
         script = exchange -> {
             if (exchange.sql().endsWith(LockSql.TAKE_FIRST)) {
                 exchange.row(42L);
@@ -166,7 +166,7 @@ class SqlServerRepliesTest implements MovedEndpointContract {
         };
     }
 
-    /** Answers as a table whose leases never expire. */
+    /** Answers like a lock table in which no lease expires. */
     private synchronized void primary(Exchange exchange) {
         String sql = exchange.sql();
         for (int i = 0; sql.contains("@holder" + i); i++) {
