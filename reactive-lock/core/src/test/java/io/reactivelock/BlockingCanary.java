@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
-/** A test with BlockHound on the threads of Reactor, and the proof, in the same JVM, that it would find something. */
+/** Installs BlockHound for a test class, and proves in the same JVM that it detects a blocking call. */
 @Tag("blocking-calls")
 public interface BlockingCanary {
     @BeforeAll
@@ -21,8 +21,8 @@ public interface BlockingCanary {
     }
 
     @Test
-    @DisplayName("G1, canary: a call that blocks is found")
-    default void findsWhatBlocks() {
+    @DisplayName("G1, canary: a blocking call is detected")
+    default void detectsABlockingCall() {
         StepVerifier.create(Mono.fromCallable(() -> {
                             Thread.sleep(1);
                             return true;
@@ -33,7 +33,7 @@ public interface BlockingCanary {
     }
 
     @Test
-    @DisplayName("G1, canary: whoever meets another thread at a short lock is not blamed")
+    @DisplayName("G1, canary: waiting for a briefly held JDK lock is allowed")
     default void allowsShortLocks() {
         ReentrantLock lock = new ReentrantLock();
         lock.lock();

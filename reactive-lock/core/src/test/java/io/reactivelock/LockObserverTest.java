@@ -19,7 +19,7 @@ class LockObserverTest {
 
     @Test
     @DisplayName("adds no overhead to one observer or none")
-    void noneAndOne() {
+    void addsNoWrapperForOneObserverOrNone() {
         LockObserver one = new LockObserver() {};
 
         assertThat(LockObserver.all()).isSameAs(LockObserver.NONE);
@@ -44,7 +44,7 @@ class LockObserverTest {
 
     @Test
     @DisplayName("G8: throws an observer's exception after it has called the others")
-    void throwsAtTheEnd() {
+    void throwsAfterCallingAllObservers() {
         RuntimeException failure = new IllegalStateException("broken");
         LockObserver both = LockObserver.all(throwing(failure), recording("second"));
 

@@ -33,13 +33,13 @@ class LockRequestTest {
     @ParameterizedTest
     @MethodSource("setters")
     @NullUnmarked
-    void durationsAreNotNull(Setter setter) {
+    void rejectsANullDuration(Setter setter) {
         assertThatNullPointerException().isThrownBy(() -> setter.apply(REQUEST, null));
     }
 
     @ParameterizedTest // A10
     @MethodSource("setters")
-    void durationsAreInRange(Setter setter) {
+    void rejectsADurationOutOfRange(Setter setter) {
         for (Duration bad : new Duration[] {
             Duration.ZERO, Duration.ofNanos(-1), Duration.ofDays(366), Duration.ofSeconds(Long.MAX_VALUE)
         }) {
@@ -76,7 +76,7 @@ class LockRequestTest {
     }
 
     @Test
-    void theRenewalIntervalKeepsTheNumberOfRenewalsInBounds() {
+    void raisesARenewalIntervalThatIsTooShort() {
         assertThat(REQUEST.renewalInterval(Duration.ofMillis(30)).renewalInterval())
                 .contains(Duration.ofMillis(30));
         LockRequest hasty = REQUEST.renewalInterval(Duration.ofNanos(1));
@@ -88,19 +88,19 @@ class LockRequestTest {
                 .as("rounding leaves room for two failed renewals")
                 .contains(Duration.ofMillis(3));
         assertThat(REQUEST.leaseTime(Duration.ofMillis(12)).renewalInterval())
-                .as("the default goes with the lease time")
+                .as("the default follows the lease time")
                 .contains(Duration.ofMillis(4));
     }
 
     @Test
     @NullUnmarked
-    void aNameIsNotNull() {
+    void rejectsANullName() {
         assertThatNullPointerException().isThrownBy(() -> LockRequest.of(null));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a\nb", "a\u0000", "\u007f", "\u0085", "unpaired \ud800", "\udc00 unpaired"})
-    void aNameIsPrintable(String name) {
+    void rejectsAnEmptyOrUnprintableName(String name) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> LockRequest.of(name))
                 .withMessageContaining("a lock name ");
@@ -116,7 +116,7 @@ class LockRequestTest {
     }
 
     @Test // C10
-    void theShortestHoldIsAtMostTheLeaseTime() {
+    void theMinimumHoldIsAtMostTheLeaseTime() {
         assertThat(REQUEST.holdAtLeast()).isEmpty();
         assertThat(REQUEST.holdAtLeast(Duration.ofSeconds(30)).holdAtLeast()).contains(Duration.ofSeconds(30));
         assertThatIllegalArgumentException()
@@ -128,7 +128,7 @@ class LockRequestTest {
     }
 
     @Test
-    void theGroupIsOneOfFew() {
+    void derivesTheGroupFromTheNameUnlessAValidOneIsSet() {
         assertThat(REQUEST.group()).isEqualTo("order");
         assertThat(LockRequest.of("nightly").group()).isEqualTo("other");
         assertThat(LockRequest.of(":42").group()).isEqualTo("other");
@@ -146,7 +146,7 @@ class LockRequestTest {
     }
 
     @Test
-    void theNumberToExceedIsNotNegative() {
+    void rejectsANegativeTokenAbove() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> REQUEST.tokenAbove(-1))
                 .withMessage("tokenAbove must be 0 or more, but was -1");
@@ -162,7 +162,7 @@ class LockRequestTest {
     }
 
     @Test
-    void aRequestIsAValue() {
+    void requestsWithEqualSettingsAreEqual() {
         assertThat(REQUEST.leaseTime(Duration.ofSeconds(3)))
                 .isEqualTo(LockRequest.of("order:42").leaseTime(Duration.ofSeconds(3)))
                 .hasSameHashCodeAs(LockRequest.of("order:42").leaseTime(Duration.ofSeconds(3)))
@@ -171,7 +171,7 @@ class LockRequestTest {
     }
 
     @Test
-    void theSameTermsServeAnotherName() {
+    void changingTheNameKeepsAllOtherSettings() {
         LockRequest order = LockRequest.of("order:42")
                 .leaseTime(Duration.ofSeconds(7))
                 .waitTime(Duration.ofSeconds(3))

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What a module tells the builder of a native image, which leaves out every resource that is not named. */
+/** Checks a module's resource hints. A native image leaves out every resource that they do not list. */
 public final class NativeImageHints {
     private static final Pattern NAMED = Pattern.compile("\"pattern\": \"\\\\\\\\Q(.+?)\\\\\\\\E\"");
 
     private NativeImageHints() {}
 
     /**
-     * Compares the resources that a module has with those that it names.
+     * Asserts that the hints list exactly the module's resources.
      *
      * @param owner a class of the module
      * @param artifactId the module

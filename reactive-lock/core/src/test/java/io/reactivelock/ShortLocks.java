@@ -4,9 +4,11 @@ import reactor.blockhound.BlockHound;
 import reactor.blockhound.integration.BlockHoundIntegration;
 
 /**
- * Allows the wait for a lock of the JDK, in all modules that have this one's tests on their class path. Channels, pools of threads and all
- * drivers have such locks, held for a few instructions, and only who meets another thread there parks: BlockHound would find one now and
- * then, as it never finds {@code synchronized}. What waits for a result, a condition, a time or a device it finds as before.
+ * Tells BlockHound to allow waiting for a JDK lock, in every module that has these tests on its class path.
+ *
+ * <p>Channels, thread pools and drivers hold such locks for a few instructions, so a thread parks there only under
+ * contention. BlockHound would report that at random, although it never reports {@code synchronized}. It still reports
+ * waits for a result, a condition, a time or a device.
  */
 public final class ShortLocks implements BlockHoundIntegration {
     /** For the service loader. */
@@ -19,7 +21,7 @@ public final class ShortLocks implements BlockHoundIntegration {
         allow(builder, locks + "ReentrantReadWriteLock$ReadLock", "lock");
         allow(builder, locks + "ReentrantReadWriteLock$WriteLock", "lock");
         allow(builder, locks + "StampedLock", "readLock", "writeLock");
-        // a thread of a pool that waits for its next task
+        // an idle pool thread that waits for its next task
         allow(builder, "java.util.concurrent.ScheduledThreadPoolExecutor$DelayedWorkQueue", "poll");
     }
 

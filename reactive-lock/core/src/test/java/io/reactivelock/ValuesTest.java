@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ValuesTest {
     @Test
-    void aHolderIsWrittenAndRead() {
+    void parsesAHolderFromItsText() {
         Holder holder = new Holder(0x0123456789abcdefL, -1);
         assertThat(holder).hasToString("0123456789abcdefffffffffffffffff");
         assertThat(Holder.parse(holder.toString())).isEqualTo(holder);
@@ -25,7 +25,7 @@ class ValuesTest {
     }
 
     @Test
-    void messagesCarryTheNumbers() {
+    void exceptionMessagesIncludeTheDurations() {
         assertThat(new LockTimeoutException("order:42", Duration.ofSeconds(2), Duration.ofMillis(9_100)))
                 .hasMessage("lock 'order:42' not acquired within 2s (held by another holder for at most 9.1s more)");
         assertThat(new LeaseLostException(new LeaseLoss(

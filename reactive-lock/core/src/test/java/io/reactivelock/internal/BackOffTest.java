@@ -33,7 +33,7 @@ class BackOffTest {
     }
 
     @Test // F2
-    void nobodyWaitsMuchLongerThanTheOtherLeaseLasts() {
+    void noDelayLastsMuchLongerThanTheHoldersLease() {
         for (int i = 0; i < 1_000; i++) {
             long bound = Duration.ofMillis(50).toNanos() + MIN;
             assertThat(backOff.polling(50, Duration.ofMillis(50))).isBetween(1L, bound);
@@ -43,7 +43,7 @@ class BackOffTest {
     }
 
     @Test // F1
-    void aLostNotificationCostsAtMostTheIntervalThatTheQueueNamed() {
+    void aLostNotificationCostsAtMostTheCheckInterval() {
         for (int i = 0; i < 1_000; i++) {
             assertThat(backOff.queued(Duration.ofSeconds(3), Duration.ofSeconds(Long.MAX_VALUE)))
                     .isBetween(

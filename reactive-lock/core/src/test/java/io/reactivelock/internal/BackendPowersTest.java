@@ -28,7 +28,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** What backends can do, and cannot, beyond the four methods of every one. */
+/** Checks how the client uses a backend's limits and optional capabilities. */
 class BackendPowersTest {
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(60))
@@ -135,7 +135,7 @@ class BackendPowersTest {
     }
 
     @Test // B1
-    void whatTheBackendKeepsForLessIsRenewedInTime() {
+    void renewsInTimeIfTheBackendGrantsAShorterLease() {
         Lease lease = granted(client(), new AttemptResult.Granted(7, 1, false, ofSeconds(4)));
         for (int i = 0; i < 100; i++) {
             time.advanceTimeBy(ofMillis(500));
@@ -150,7 +150,7 @@ class BackendPowersTest {
     }
 
     @Test // B4
-    void aRenewalThatTheBackendKeepsForLessShortensValidity() {
+    void aShorterRenewalFromTheBackendShortensValidity() {
         Lease lease = granted(client(), new AttemptResult.Granted(7, 1, false, ofSeconds(60)));
         time.advanceTimeBy(ofSeconds(20));
         backend.renewalReplies
@@ -161,7 +161,7 @@ class BackendPowersTest {
     }
 
     @Test // B7
-    void aLossThatTheBackendTellsEndsTheLeaseAtOnce() {
+    void aLossSignalEndsTheLeaseAtOnce() {
         backend.losses = Sinks.many().multicast().directBestEffort();
         Lease lease = granted(client(), new AttemptResult.Granted(7, 1, false, ofSeconds(60)));
         lease.lost().subscribe(signals::add);
@@ -180,7 +180,7 @@ class BackendPowersTest {
     }
 
     @Test
-    void lossSignalsThatBreakOffAreSubscribedAgain() {
+    void resubscribesToLossSignalsAfterAnError() {
         Sinks.Many<Holder> first = Sinks.many().multicast().directBestEffort();
         backend.losses = first;
         Lease lease = granted(client(), new AttemptResult.Granted(7, 1, false, ofSeconds(60)));
@@ -195,7 +195,7 @@ class BackendPowersTest {
     }
 
     @Test
-    void howLongALockIsHeldMayBeUnknown() {
+    void aTimeoutOmitsTheRemainingHoldIfItIsUnknown() {
         subscribe(client().acquire(REQUEST));
         for (int i = 0; i < 20; i++) {
             for (Sinks.One<AttemptResult> attempt : backend.attempts) {
@@ -210,7 +210,7 @@ class BackendPowersTest {
     }
 
     @Test
-    void aPingIsAnsweredOrBounded() {
+    void aPingCompletesOrTimesOut() {
         LockClient client = client();
         subscribe(client.ping(ofSeconds(1)));
         time.advanceTimeBy(ofSeconds(1));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** G6: threads that only one client fills. */
+/** G6: each client has its own threads, and a blocked task does not hold up the others. */
 class ElasticThreadsTest {
     private static final long PATIENCE = 60;
 
@@ -25,7 +25,7 @@ class ElasticThreadsTest {
     }
 
     @Test
-    void aTaskDoesNotWaitForThoseThatBlock() throws InterruptedException {
+    void aTaskDoesNotWaitForBlockedTasks() throws InterruptedException {
         CountDownLatch end = new CountDownLatch(1);
         CountDownLatch begun = new CountDownLatch(24);
         for (int i = 0; i < 24; i++) {
@@ -36,15 +36,15 @@ class ElasticThreadsTest {
         }
         assertThat(begun.await(PATIENCE, TimeUnit.SECONDS)).isTrue();
 
-        // when all of them have begun and still block, and the queue was empty in between
-        CountDownLatch told = new CountDownLatch(1);
-        threads.execute(told::countDown);
-        assertThat(told.await(PATIENCE, TimeUnit.SECONDS)).isTrue();
+        // all tasks are still blocked, and the queue has been empty in between
+        CountDownLatch ran = new CountDownLatch(1);
+        threads.execute(ran::countDown);
+        assertThat(ran.await(PATIENCE, TimeUnit.SECONDS)).isTrue();
         end.countDown();
     }
 
     @Test
-    void manyShortTasksAreAllRun() throws InterruptedException {
+    void runsManyShortTasks() throws InterruptedException {
         CountDownLatch done = new CountDownLatch(10_000);
         for (int i = 0; i < 10_000; i++) {
             threads.execute(done::countDown);
@@ -53,7 +53,7 @@ class ElasticThreadsTest {
     }
 
     @Test
-    void takesNothingOnceClosed() {
+    void rejectsTasksAfterClose() {
         threads.close();
         Assertions.assertThatExceptionOfType(RejectedExecutionException.class)
                 .isThrownBy(() -> threads.execute(() -> {}));

@@ -29,7 +29,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** G8: whatever foreign code throws, Errors as well, the lock is given back and the others are served. */
+/** G8: if user or driver code throws, even an Error, the lock is released and other subscribers are still served. */
 class ForeignCodeTest {
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(10))
@@ -48,7 +48,7 @@ class ForeignCodeTest {
         time.dispose();
     }
 
-    /** What passes every operator of Reactor, and what does not. */
+    /** Errors that Reactor's operators rethrow as fatal, and an exception that they catch. */
     enum Thrown {
         LINKAGE,
         STACK,
@@ -64,7 +64,7 @@ class ForeignCodeTest {
             };
         }
 
-        @SuppressWarnings({"DoNotCallSuggester", "TypeParameterUnusedInFormals"}) // in the place of a value
+        @SuppressWarnings({"DoNotCallSuggester", "TypeParameterUnusedInFormals"}) // stands in for a value
         <T> T raise() {
             throw sneaky(make());
         }
@@ -75,7 +75,7 @@ class ForeignCodeTest {
         }
     }
 
-    /** A driver that throws when it is told to. */
+    /** A driver that throws on demand. */
     private static class Failing extends ScriptedBackend.Queue {
         @Nullable
         Thrown atAttempt;
@@ -110,7 +110,7 @@ class ForeignCodeTest {
 
     @ParameterizedTest
     @EnumSource
-    void workThatThrowsReleases(Thrown thrown) {
+    void releasesIfTheWorkFunctionThrows(Thrown thrown) {
         client.withLock(REQUEST, lease -> thrown.raise()).subscribe(signals::add, signals::add);
         grant();
 
@@ -124,7 +124,7 @@ class ForeignCodeTest {
 
     @ParameterizedTest
     @EnumSource
-    void workThatThrowsAsItIsSubscribedToReleases(Thrown thrown) {
+    void releasesIfTheWorkThrowsOnSubscription(Thrown thrown) {
         client.withLock(REQUEST, lease -> Mono.fromCallable(thrown::raise)).subscribe(signals::add, signals::add);
         grant();
 
@@ -133,12 +133,12 @@ class ForeignCodeTest {
         assertThat(signals).singleElement().isInstanceOf(Throwable.class);
     }
 
-    /** An exception the operator catches itself: it has taken the lease, and nobody else knows what became of it. */
+    /** Excludes exceptions: the operator catches them after it has taken the lease, so the engine never sees them. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RUNTIME")
-    void anOperatorThatThrowsBehindAnAcquireReleases(Thrown thrown) {
+    void releasesIfAnOperatorAfterTheAcquireThrowsAnError(Thrown thrown) {
         client.acquire(REQUEST).map(lease -> thrown.raise()).subscribe(signals::add, signals::add);
-        grant(); // nothing comes through to the driver, whose other answers may follow in the same loop
+        grant(); // nothing reaches the driver, which may have more replies to deliver in the same loop
 
         assertThat(backend.released).hasSize(1);
         assertThat(signals).singleElement().isInstanceOf(Throwable.class);
@@ -146,7 +146,7 @@ class ForeignCodeTest {
 
     @ParameterizedTest
     @EnumSource
-    void subscribersThatThrowAsTheyAreToldOfALossKeepNobodyFromBeingTold(Thrown thrown) {
+    void aLossSubscriberThatThrowsDoesNotAffectTheOthers(Thrown thrown) {
         List<LeaseLoss> losses = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             client.acquire(REQUEST.name("n" + i)).subscribe(lease -> {
@@ -164,7 +164,7 @@ class ForeignCodeTest {
 
     @ParameterizedTest
     @EnumSource
-    void aDriverThatThrowsIsOneMoreFailedCall(Thrown thrown) {
+    void treatsADriverThatThrowsAsAFailedCall(Thrown thrown) {
         backend.atAttempt = thrown;
         List<Lease> leases = new ArrayList<>();
         client.acquire(REQUEST).subscribe(leases::add, signals::add);
@@ -230,7 +230,7 @@ class ForeignCodeTest {
     }
 
     @Test
-    void aCloseGoesOnWhateverItsPartsThrow() {
+    void closeCompletesEvenIfTheBackendThrows() {
         Failing rude = new Failing() {
             @Override
             public Mono<Void> close() {

@@ -32,7 +32,7 @@ class HandOffTest {
 
     private static final Duration CLAIM = ofSeconds(1);
 
-    /** What the server's clock shows when this one shows nothing. */
+    /** The server's clock when the client's clock reads zero. */
     private static final Duration SERVER = ofSeconds(1_000_000);
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
@@ -75,7 +75,7 @@ class HandOffTest {
     }
 
     @Test // F9
-    void aClaimThatCannotBeExtendedEndsWithTheServersClaim() {
+    void aClaimThatCannotBeExtendedExpiresWithTheClaimTime() {
         queued(REQUEST);
         backend.handOff(0, 7, CLAIM, SERVER);
         time.advanceTimeBy(ofMillis(984));
@@ -89,9 +89,9 @@ class HandOffTest {
     }
 
     @Test // F9
-    void aHandOffThatWasReadLateIsBelievedForWhatIsLeftOfIt() {
+    void aHandOffThatIsReadLateIsValidOnlyForTheRestOfItsClaim() {
         queued(REQUEST);
-        paused.ahead(ofMillis(400)); // it lay in the kernel, or the process stood still
+        paused.ahead(ofMillis(400)); // the signal waited in the kernel, or the process was paused
         backend.handOff(0, 7, CLAIM, SERVER);
         assertThat(lease().remaining()).isEqualTo(ofMillis(1_000 - 400 - 10 - 5));
     }
@@ -111,7 +111,7 @@ class HandOffTest {
     }
 
     @Test // F9
-    void aServersClockThatWentBackDatesNothing() {
+    void confirmsAHandOffIfTheServersClockWentBack() {
         queued(REQUEST);
         backend.handOff(0, 7, CLAIM, SERVER.minusNanos(1));
         assertThat(leases).isEmpty();
@@ -119,7 +119,7 @@ class HandOffTest {
     }
 
     @Test // F9, B12
-    void aServersClockThatRanAheadIsNotBelievedBeyondNow() {
+    void aServerClockThatRanAheadDoesNotExtendTheClaim() {
         queued(REQUEST);
         backend.handOff(0, 7, CLAIM, SERVER.plusSeconds(3_600));
         assertThat(lease().remaining()).isLessThan(CLAIM);
@@ -138,7 +138,7 @@ class HandOffTest {
     void aHandOffThatOvertookTheReplyIsConfirmed() {
         client.acquire(REQUEST).subscribe(leases::add);
         backend.queued(0, SERVER);
-        time.advanceTimeBy(ofMillis(1_100)); // it asks again after a second, or a little later, together with others
+        time.advanceTimeBy(ofMillis(1_100)); // the waiter retries after about a second
         assertThat(backend.attempts).hasSize(2);
         backend.handOff(0, 7, CLAIM, SERVER.plusSeconds(1));
         assertThat(leases).isEmpty();
@@ -149,7 +149,7 @@ class HandOffTest {
     }
 
     @Test
-    void aLeaseWithoutRenewalIsConfirmedToHaveItsWholeTime() {
+    void confirmsAHandOffForALeaseWithoutRenewal() {
         queued(REQUEST.withoutRenewal());
         backend.handOff(0, 7, CLAIM, SERVER);
         assertThat(leases).isEmpty();
@@ -158,7 +158,7 @@ class HandOffTest {
     }
 
     @Test // A3, F5
-    void aHandOffThatCrossedTheCancelIsGivenBackByTheLeave() {
+    void leavingReleasesAHandOffThatCrossedTheCancel() {
         queued(REQUEST).dispose();
         backend.handOff(0, 7, CLAIM, SERVER);
         assertThat(leases).isEmpty();
@@ -166,7 +166,7 @@ class HandOffTest {
     }
 
     @Test // A6
-    void aHandOffToSomebodyElseIsNoGrant() {
+    void ignoresAHandOffToAnotherHolder() {
         queued(REQUEST);
         backend.signals
                 .tryEmitNext(new io.reactivelock.spi.WaitSignal.HandOff(

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** The end of a lease whose lock stays taken for longer. */
+/** Checks the end of a lease with a minimum hold time. */
 class HoldAtLeastTest {
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(30))
@@ -46,19 +46,19 @@ class HoldAtLeastTest {
         return leases.get(0);
     }
 
-    private Duration rest(int renewal) {
+    private Duration renewedFor(int renewal) {
         return backend.renewals.get(renewal).get(0).leaseTime();
     }
 
     @Test
-    @DisplayName("C10: an early release leaves the rest of the time on the server, and sends no release")
-    void early() {
+    @DisplayName("C10: an early release shortens the lock to the rest of the minimum hold, and sends no release")
+    void anEarlyReleaseShortensTheLockToTheMinimumHold() {
         Lease lease = acquired(0);
         time.advanceTimeBy(ofSeconds(5));
         lease.release().subscribe(released::add);
 
         assertThat(lease.isValid()).isFalse();
-        assertThat(rest(0)).isEqualTo(ofSeconds(15));
+        assertThat(renewedFor(0)).isEqualTo(ofSeconds(15));
         backend.renewed(0, true);
         assertThat(released).as("before the end of the reply").isEmpty();
         backend.renewalEnded(0);
@@ -69,7 +69,7 @@ class HoldAtLeastTest {
 
     @Test
     @DisplayName("C10: a confirmed shortening stands, even if its reply ends with an error")
-    void errorAfterTheResult() {
+    void aConfirmedShorteningSurvivesALaterError() {
         acquired(0).release().subscribe(released::add);
 
         backend.renewed(0, true);
@@ -79,20 +79,21 @@ class HoldAtLeastTest {
     }
 
     @Test
-    @DisplayName("C10: the time that a request spent on its way does not count as held")
-    void slowRequest() {
+    @DisplayName("C10: the time that the attempt was in flight does not count as held")
+    void theMinimumHoldCountsFromTheGrant() {
         List<Lease> leases = new ArrayList<>();
         client.acquire(REQUEST).subscribe(leases::add);
         time.advanceTimeBy(ofSeconds(2));
         backend.granted(0, 7, 5, false);
         leases.get(0).release().subscribe(released::add);
 
-        assertThat(rest(0)).isEqualTo(ofSeconds(20));
+        assertThat(renewedFor(0)).isEqualTo(ofSeconds(20));
     }
 
     @Test
-    @DisplayName("C10: a release after that time is one, and a lease that the backend no longer knew is none")
-    void late() {
+    @DisplayName("C10: a release after the minimum hold is sent as usual, and a lease that the backend has lost "
+            + "reports false")
+    void releasesAfterTheMinimumHoldAndReportsALostLease() {
         Lease lease = acquired(0);
         time.advanceTimeBy(ofSeconds(10));
         backend.renewed(0, true);
@@ -110,8 +111,9 @@ class HoldAtLeastTest {
 
     @Test
     @DisplayName(
-            "C10: the rest is sent behind a renewal that is on its way, which would lengthen it again; half of it is left at worst")
-    void behindRenewals() {
+            "C10: the shortening waits for a renewal in flight, which would undo it, but at most for half"
+                    + " of the rest")
+    void theShorteningWaitsForARenewalInFlight() {
         Lease lease = acquired(0);
         time.advanceTimeBy(ofSeconds(9));
         assertThat(backend.log).containsExactly("try", "renew");
@@ -119,36 +121,36 @@ class HoldAtLeastTest {
         assertThat(backend.log).containsExactly("try", "renew");
         time.advanceTimeBy(ofSeconds(1));
         backend.renewed(0, true);
-        assertThat(rest(1)).isEqualTo(ofSeconds(10));
+        assertThat(renewedFor(1)).isEqualTo(ofSeconds(10));
 
         Lease silent = acquired(1);
         time.advanceTimeBy(ofSeconds(9));
         silent.release().subscribe(released::add);
         time.advanceTimeBy(ofSeconds(6));
-        assertThat(rest(3)).isBetween(ofSeconds(5), ofSeconds(6));
+        assertThat(renewedFor(3)).isBetween(ofSeconds(5), ofSeconds(6));
     }
 
     @Test
-    @DisplayName("C10: what could not be sent is sent again, for what is left by then, and is released when nothing is")
-    void again() {
+    @DisplayName("C10: a failed shortening is repeated with the time that is left by then")
+    void repeatsAFailedShorteningWithTheTimeThatIsLeft() {
         Lease lease = acquired(0);
         lease.release().subscribe(released::add);
-        assertThat(rest(0)).isEqualTo(ofSeconds(20));
+        assertThat(renewedFor(0)).isEqualTo(ofSeconds(20));
         backend.renewalFailed(0, Kind.TRANSIENT);
         time.advanceTimeBy(ofSeconds(1));
-        assertThat(rest(1)).isBetween(ofSeconds(19), ofSeconds(20));
+        assertThat(renewedFor(1)).isBetween(ofSeconds(19), ofSeconds(20));
         backend.renewalFailed(1, Kind.TRANSIENT);
         time.advanceTimeBy(ofSeconds(3));
         assertThat(backend.renewals).hasSize(3);
-        assertThat(rest(2)).isBetween(ofSeconds(16), ofSeconds(19));
+        assertThat(renewedFor(2)).isBetween(ofSeconds(16), ofSeconds(19));
         backend.renewed(2, true);
         backend.renewalEnded(2);
         assertThat(released).containsExactly(true);
     }
 
     @Test
-    @DisplayName("C10: nobody else of this client gets the lock before that time")
-    void noHandOff() {
+    @DisplayName("C10: no waiter of the same client gets the lock before the minimum hold ends")
+    void handsNothingOffDuringTheMinimumHold() {
         Lease lease = acquired(0);
         List<Lease> next = new ArrayList<>();
         client.acquire(REQUEST).subscribe(next::add);
@@ -158,21 +160,21 @@ class HoldAtLeastTest {
     }
 
     @Test
-    @DisplayName("C10: a lease that ends with its client, or by its longest hold, leaves the lock taken as well")
-    void lost() {
+    @DisplayName("C10: a lease that ends because its client closes also keeps the lock for the minimum hold")
+    void keepsTheMinimumHoldWhenTheClientCloses() {
         acquired(0);
         client.close().subscribe();
         assertThat(backend.log).contains("renew").doesNotContain("release");
-        assertThat(rest(0)).isEqualTo(ofSeconds(20));
+        assertThat(renewedFor(0)).isEqualTo(ofSeconds(20));
     }
 
     @Test
-    @DisplayName("C10: the rest is no shorter than what the backend can keep")
-    void bounds() {
+    @DisplayName("C10: the shortening respects the backend's minimum lease time")
+    void respectsTheBackendsMinimumLeaseTime() {
         backend.leaseTimes = new LeaseTimes(ofSeconds(15), ofSeconds(60), ofSeconds(1));
         Lease lease = acquired(0);
         time.advanceTimeBy(ofSeconds(8));
         lease.release().subscribe(released::add);
-        assertThat(rest(0)).isEqualTo(ofSeconds(15));
+        assertThat(renewedFor(0)).isEqualTo(ofSeconds(15));
     }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** A held lease that replaces its lease time, or its minimum or maximum hold time. */
+/** Checks a held lease that changes its lease time, or its minimum or maximum hold time. */
 class HoldLimitsTest {
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(30))
@@ -67,7 +67,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C11: renewals and the release cover a minimum above the lease time, and validity does not grow")
-    void longMinimum() {
+    void coversAMinimumHoldAboveTheLeaseTime() {
         Lease lease = acquired(REQUEST);
         time.advanceTimeBy(ofSeconds(1));
         holdAtLeast(lease, ofMinutes(10));
@@ -88,7 +88,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C11: zero removes the minimum, and its renewal asks for the lease time")
-    void noMinimum() {
+    void zeroRemovesTheMinimumHold() {
         Lease lease = acquired(REQUEST.holdAtLeast(ofSeconds(20)));
         holdAtLeast(lease, ZERO);
         assertThat(asked(0)).isEqualTo(ofSeconds(30));
@@ -99,7 +99,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C11: an earlier renewal confirms nothing, and a failed one is repeated")
-    void confirmation() {
+    void onlyALaterRenewalConfirmsTheChange() {
         Lease lease = acquired(REQUEST);
         time.advanceTimeBy(ofSeconds(9));
         holdAtLeast(lease, ofSeconds(5));
@@ -113,7 +113,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C11: a backend that keeps the lock for less fails the change, and the previous minimum applies")
-    void shortened() {
+    void failsTheChangeIfTheBackendGrantsLess() {
         Lease lease = acquired(REQUEST);
         holdAtLeast(lease, ofMinutes(10));
         backend.renewalReplies
@@ -130,7 +130,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C11: a second change fails while one is pending, and a loss answers false")
-    void lostMeanwhile() {
+    void rejectsASecondChangeAndAnswersFalseAfterALoss() {
         Lease lease = acquired(REQUEST);
         holdAtLeast(lease, ofMinutes(1));
         holdAtLeast(lease, ofMinutes(2));
@@ -143,7 +143,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C11, B15: a new maximum counts from the call, resumes the renewals, and revives no lease")
-    void maximum() {
+    void aNewMaximumHoldCountsFromTheCall() {
         Lease lease = acquired(REQUEST.maxHold(ofSeconds(10)));
         List<LeaseLoss> losses = new ArrayList<>();
         lease.lost().subscribe(losses::add);
@@ -162,7 +162,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("A10: a minimum that the backend or the lease cannot keep is rejected at call time")
-    void limits() {
+    void rejectsAnImpossibleLimitAtCallTime() {
         backend.leaseTimes = new LeaseTimes(ofSeconds(15), ofSeconds(60), ofSeconds(1));
         Lease lease = acquired(REQUEST.withoutRenewal());
         assertThatIllegalArgumentException()
@@ -175,7 +175,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C12, B16: a longer lease time counts from its confirmation, with a margin of the same share")
-    void longerLeaseTime() {
+    void aLongerLeaseTimeCountsFromItsConfirmation() {
         Lease lease = acquired(REQUEST);
         renewFor(lease, ofMinutes(10));
         assertThat(asked(0)).isEqualTo(ofMinutes(10));
@@ -191,7 +191,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C12, B1: a longer lease time does not count while a shorter renewal can still overtake it")
-    void overtakenByAShorterRenewal() {
+    void aLongerLeaseTimeWaitsForAShorterRenewalInFlight() {
         Lease lease = acquired(REQUEST);
         time.advanceTimeBy(ofSeconds(9));
         renewFor(lease, ofMinutes(10));
@@ -208,7 +208,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C12: the previous lease time applies if a longer one is not confirmed in time")
-    void unconfirmedLeaseTime() {
+    void keepsTheOldLeaseTimeIfTheNewOneIsNotConfirmed() {
         Lease lease = acquired(REQUEST);
         renewFor(lease, ofMinutes(10));
         time.advanceTimeBy(ofSeconds(4));
@@ -222,7 +222,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C12, B1: a shorter lease time counts at once, and an earlier reply does not change it")
-    void shorterLeaseTime() {
+    void aShorterLeaseTimeCountsAtOnce() {
         Lease lease = acquired(REQUEST);
         time.advanceTimeBy(ofSeconds(11));
         renewFor(lease, ofSeconds(3));
@@ -238,7 +238,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C12: a lease without renewal renews only on request, and replaces a cancelled request")
-    void manualRenewal() {
+    void aLeaseWithoutRenewalRenewsOnlyOnRequest() {
         Lease lease = acquired(REQUEST.withoutRenewal());
         time.advanceTimeBy(ofSeconds(20));
         lease.renewFor(ofMinutes(1)).subscribe().dispose();
@@ -254,7 +254,7 @@ class HoldLimitsTest {
 
     @Test
     @DisplayName("C12, F10: a grant with another lease time is not handed to a local waiter")
-    void noHandOff() {
+    void doesNotHandOffAGrantWithAChangedLeaseTime() {
         List<Lease> leases = new ArrayList<>();
         client.acquire(REQUEST).subscribe(leases::add);
         client.acquire(REQUEST).subscribe(leases::add);

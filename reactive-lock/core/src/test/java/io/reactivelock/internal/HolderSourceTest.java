@@ -15,18 +15,18 @@ import org.junit.jupiter.api.Test;
 class HolderSourceTest {
     @Test
     @DisplayName("G3: a clone of a source shares no state that would make it draw the same holders")
-    void clonesDiffer() {
+    void drawsFreshRandomBytesForEachHolder() {
         AtomicInteger operatingSystem = new AtomicInteger();
         HolderSource source = new HolderSource(bytes -> Arrays.fill(bytes, (byte) operatingSystem.incrementAndGet()));
         assertThat(source.next()).isEqualTo(holder(2).withClient(holder(1).client()));
-        // all that a clone could have taken along is in the object; what follows comes from outside
+        // a cloned VM copies only the object's state, so the next holder must come from the operating system
         operatingSystem.set(7);
         assertThat(source.next()).isEqualTo(holder(8).withClient(holder(1).client()));
     }
 
     @Test
     @DisplayName("O7: the holders of a client share its id, and their lowest bits stay random")
-    void namesTheClient() {
+    void holdersShareTheirClientsId() {
         HolderSource source = new HolderSource();
         List<Holder> holders = Stream.generate(source::next).limit(100).toList();
         assertThat(holders.stream().map(Holder::client).distinct())

@@ -6,7 +6,7 @@ import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.scheduler.Scheduler;
 
-/** Runs at once what is due at once, and never what is due later: for tests that call what is due themselves. */
+/** Runs immediate tasks inline and drops delayed tasks, for tests that fire the timers themselves. */
 record InlineScheduler(AtomicLong now) implements Scheduler {
     @Override
     public Disposable schedule(Runnable task) {

@@ -8,14 +8,14 @@ import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.scheduler.Scheduler;
 
-/** B10: both clocks, read by a thread that is preempted between any two reads. */
+/** B10: reads both clocks on a thread that is preempted between any two reads. */
 class LeaseClockTest {
     private static final long MARGIN = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final Clocks clocks = new Clocks();
     private final LeaseClock clock = new LeaseClock(clocks, true);
 
-    /** Two clocks that go at one rate, but for a machine that is suspended: only the wall clock sees that. */
+    /** Two clocks with the same rate. Only the wall clock advances while the machine is suspended. */
     private static final class Clocks implements Scheduler {
         private long nanos;
         private long suspended;
@@ -23,7 +23,7 @@ class LeaseClockTest {
         private int preemptedAfter = -1;
         private long preemption;
 
-        /** After so many reads from now, for so long. */
+        /** Preempts the thread for the given duration after the given number of reads. */
         void preempt(int after, long duration) {
             reads = 0;
             preemptedAfter = after;
@@ -51,7 +51,7 @@ class LeaseClockTest {
     }
 
     @Test
-    void noPreemptionBetweenTwoReadsIsTakenForASuspension() {
+    void aPreemptionIsNotMistakenForASuspension() {
         for (int stampAt = 0; stampAt < 6; stampAt++) {
             for (int lookAt = 0; lookAt < 3; lookAt++) {
                 clocks.preempt(stampAt, TimeUnit.SECONDS.toNanos(1));
@@ -65,7 +65,7 @@ class LeaseClockTest {
     }
 
     @Test
-    void aPreemptionAsTheStampIsTakenHidesNoSuspension() {
+    void aPreemptionDuringTheTimestampHidesNoSuspension() {
         clocks.preempt(0, TimeUnit.SECONDS.toNanos(1));
         LeaseClock.Timestamp sent = clock.timestamp();
         clocks.suspended += MARGIN + 2_000_000;
@@ -74,7 +74,7 @@ class LeaseClockTest {
     }
 
     @Test
-    void theMomentIsThatBeforeTheFirstRead() {
+    void aTimestampIsTheTimeBeforeAPreemption() {
         clocks.preempt(0, TimeUnit.SECONDS.toNanos(1));
         assertThat(clock.timestamp().nanos()).isZero();
     }

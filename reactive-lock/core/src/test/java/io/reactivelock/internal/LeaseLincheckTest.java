@@ -24,8 +24,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Expiry, renewal, loss and release of one lease race with each other on several threads; each result must be one that some order of
- * the same calls on one thread gives. // B2, B4, B5, C6, G5
+ * Races expiry, renewal, loss and release of one lease on several threads. Each result must match some sequential order
+ * of the same calls. (B2, B4, B5, C6, G5)
  */
 @Tag("nightly")
 class LeaseLincheckTest {
@@ -33,11 +33,13 @@ class LeaseLincheckTest {
 
     private static final int ROUNDS = 10;
 
-    /** Its threads wait for each other with every call, and on a busy machine for their turns: a hundred times as long. */
+    /**
+     * Limits the run. Lincheck's threads synchronize at each call, which is a hundred times slower on a busy machine.
+     */
     private static final Duration ENOUGH = Duration.ofSeconds(20);
 
     @Test
-    void everyRaceHasAnOrder() {
+    void allOperationsAreLinearizable() {
         long start = System.nanoTime();
         for (int round = 0; round < ROUNDS && System.nanoTime() - start < ENOUGH.toNanos(); round++) {
             new StressOptions()

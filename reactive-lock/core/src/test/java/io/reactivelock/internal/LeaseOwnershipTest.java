@@ -37,7 +37,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Whose a lease is between the engine and its subscriber, and what becomes of one that nobody has. */
+/** Checks when a lease passes from the engine to its subscriber, and how an unreachable lease ends. */
 class LeaseOwnershipTest {
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(10))
@@ -59,7 +59,7 @@ class LeaseOwnershipTest {
             });
     private final LockClient client = LockClient.create(backend, options);
 
-    /** Runs what {@code publishOn} queues when the test says so. */
+    /** Holds the tasks of {@code publishOn} until the test runs them. */
     private final Queue<Runnable> queued = new ArrayDeque<>();
 
     private final Executor later = queued::add;
@@ -90,8 +90,8 @@ class LeaseOwnershipTest {
 
     @ParameterizedTest
     @MethodSource("operatorsThatTakeAndCancel")
-    @DisplayName("G2: a lease that is handed out is held, whatever its operator cancels, and on whichever thread")
-    void heldWhoeverCancels(Function<Flux<Lease>, Mono<Lease>> operator) {
+    @DisplayName("G2: a delivered lease stays held if an operator cancels afterwards, on any thread")
+    void aDeliveredLeaseSurvivesACancel(Function<Flux<Lease>, Mono<Lease>> operator) {
         List<Lease> taken = new ArrayList<>();
         operator.apply(client.acquire(REQUEST)
                         .publishOn(Schedulers.fromExecutor(later))
@@ -105,8 +105,8 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    @DisplayName("G2: a lease is held by who blocks for the first of a flux")
-    void blockFirst() {
+    @DisplayName("G2: a lease from blockFirst stays held")
+    void aLeaseFromBlockFirstStaysHeld() {
         Flux<Lease> leases = client.acquire(REQUEST).flux();
         Mono.delay(Duration.ofMillis(1), Schedulers.parallel())
                 .repeatWhen(again -> again.takeWhile(nothing -> backend.attempts.isEmpty()))
@@ -116,8 +116,8 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    @DisplayName("A3, G2: a grant that meets a cancel on its way to the subscriber is given back")
-    void cancelledOnTheWay() {
+    @DisplayName("A3, G2: a grant is released if its acquire is cancelled before the delivery")
+    void releasesAGrantThatIsCancelledBeforeDelivery() {
         LockClient delayed = LockClient.create(backend, options.deliveryScheduler(Schedulers.fromExecutor(later)));
         List<Lease> taken = new ArrayList<>();
         Disposable acquire = delayed.acquire(REQUEST).subscribe(taken::add);
@@ -131,8 +131,8 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    @DisplayName("leases are delivered on the scheduler that was chosen, and elsewhere only where that takes no more")
-    void deliveryScheduler() {
+    @DisplayName("leases are delivered on the delivery scheduler, unless it rejects the task")
+    void deliversOnTheDeliverySchedulerUnlessItRejects() {
         LockClient delayed = LockClient.create(backend, options.deliveryScheduler(Schedulers.fromExecutor(later)));
         List<Lease> taken = new ArrayList<>();
         delayed.acquire(REQUEST).subscribe(taken::add);
@@ -141,7 +141,7 @@ class LeaseOwnershipTest {
         assertThat(taken).isEmpty();
         runAll(queued);
         assertThat(taken).hasSize(1);
-        // a hand-off inside the client is delivered there, too: not on the thread of who releases
+        // a local hand-off also uses that scheduler, not the releasing thread
         taken.get(0).release().subscribe();
         assertThat(taken).hasSize(1);
         runAll(queued);
@@ -156,8 +156,8 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    @DisplayName("a scheduler that takes no task with a delay is refused as it is given")
-    void schedulerWithoutTime() {
+    @DisplayName("a scheduler that cannot delay tasks is rejected at call time")
+    void rejectsASchedulerThatCannotDelay() {
         assertThatIllegalArgumentException().isThrownBy(() -> options.scheduler(Schedulers.immediate()));
         assertThatIllegalArgumentException().isThrownBy(() -> options.scheduler(Schedulers.fromExecutor(later)));
         assertThatIllegalArgumentException()
@@ -171,13 +171,13 @@ class LeaseOwnershipTest {
 
     private @Nullable WeakReference<Lease> user;
 
-    /** In a method of its own, so that no frame of the test keeps the lease. */
+    /** A separate method, so that no stack frame of the test keeps the lease reachable. */
     private void acquireAndForget() {
         client.acquire(REQUEST).subscribe(lease -> user = new WeakReference<>(lease));
         backend.granted(0, 7);
     }
 
-    private void forgotten() {
+    private void awaitGarbageCollection() {
         WeakReference<Lease> reference = Objects.requireNonNull(user);
         while (reference.get() != null) {
             System.gc();
@@ -185,10 +185,10 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    @DisplayName("C9: a lease that nobody can reach is not renewed, is told once, and ends with its validity")
-    void droppedLease() {
+    @DisplayName("C9: an unreachable lease is not renewed, is reported once, and is released when its validity ends")
+    void stopsRenewingAnUnreachableLease() {
         acquireAndForget();
-        forgotten();
+        awaitGarbageCollection();
         time.advanceTimeBy(ofSeconds(9));
         assertThat(backend.renewals).isEmpty();
         assertThat(dropped).containsExactly("a");
@@ -198,8 +198,8 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    @DisplayName("C9: a lease is renewed while anything is left by which it could be released")
-    void keptByItsRelease() {
+    @DisplayName("C9: a lease is renewed while its release Mono is reachable")
+    void aReleaseMonoKeepsItsLeaseAlive() {
         List<Mono<Boolean>> kept = new ArrayList<>();
         client.acquire(REQUEST).map(Lease::release).subscribe(kept::add);
         backend.granted(0, 7);
@@ -211,7 +211,7 @@ class LeaseOwnershipTest {
 
     @Test
     @DisplayName("C9: a driver that keeps the subscriber of an attempt does not keep the lease")
-    void notKeptByTheDriver() {
+    void aDriverDoesNotKeepALeaseAlive() {
         List<Object> keptByDriver = new ArrayList<>();
         ScriptedBackend keeping = new ScriptedBackend() {
             @Override
@@ -226,14 +226,14 @@ class LeaseOwnershipTest {
         user = new WeakReference<>(
                 LockClient.create(keeping, options).acquire(REQUEST).block());
 
-        forgotten();
+        awaitGarbageCollection();
 
         assertThat(keptByDriver).hasSize(1);
     }
 
     @Test
     @DisplayName("C9: work under a lock keeps its lease")
-    void keptByWork() {
+    void runningWorkKeepsItsLeaseAlive() {
         Sinks.Empty<Void> work = Sinks.empty();
         client.withLock(REQUEST, lease -> work.asMono()).subscribe();
         backend.granted(0, 7);
@@ -245,8 +245,8 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    @DisplayName("tryWithLock works if the lock is free, and else completes empty without the work")
-    void tryWithLock() {
+    @DisplayName("tryWithLock runs the work if the lock is free, and otherwise completes empty")
+    void tryWithLockSkipsTheWorkIfTheLockIsBusy() {
         List<Object> signals = new ArrayList<>();
         Mono<Object> work =
                 client.tryWithLock(REQUEST, lease -> Mono.just(lease.token().value()));
@@ -262,8 +262,8 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    @DisplayName("tryWithLockMany works if the lock is free, and else completes empty without the work")
-    void tryWithLockMany() {
+    @DisplayName("tryWithLockMany runs the work if the lock is free, and otherwise completes empty")
+    void tryWithLockManySkipsTheWorkIfTheLockIsBusy() {
         List<Object> signals = new ArrayList<>();
         Flux<Object> work =
                 client.tryWithLockMany(REQUEST, lease -> Flux.just(lease.token().value(), Lease.class));

@@ -21,8 +21,9 @@ import reactor.core.scheduler.Scheduler;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * A transition of a lease in the middle of another one: only one of them takes effect. Each repetition puts it at another reading of
- * the clock, between the look at the state and the change of it. Without threads, so that each run is the same.
+ * Starts one transition of a lease in the middle of another, and checks that only one takes effect. Each repetition
+ * interrupts at a different clock read, between the check of the state and its change. The tests use no threads, so
+ * every run is the same.
  */
 class LeaseTransitionTest {
     private static final int READINGS = 6;
@@ -54,14 +55,14 @@ class LeaseTransitionTest {
     }
 
     @RepeatedTest(READINGS) // B5, G5
-    void aReleaseInTheMiddleOfAnAnsweredRenewalStays(RepetitionInfo reading) {
+    void aReleaseDuringARenewalReplyStaysInEffect(RepetitionInfo reading) {
         time.advanceTimeBy(ofSeconds(4));
         clock.atReading(reading.getCurrentRepetition(), this::release);
 
         backend.renewed(0, true);
 
         if (backend.releases.isEmpty()) {
-            release(); // there are fewer readings
+            release(); // the step had fewer clock reads
         }
         assertThat(lease.isValid()).isFalse();
         assertThat(backend.releases).hasSize(1);
@@ -71,19 +72,19 @@ class LeaseTransitionTest {
     }
 
     @RepeatedTest(2 * READINGS) // B5
-    void aReleaseInTheMiddleOfARoundOfRenewalsGoesBehindThem(RepetitionInfo reading) {
+    void noRenewalFollowsAReleaseDuringARenewalRound(RepetitionInfo reading) {
         clock.atReading(reading.getCurrentRepetition(), this::release);
 
         time.advanceTimeBy(ofSeconds(4));
 
         if (backend.releases.isEmpty()) {
-            release(); // there are fewer readings
+            release(); // the step had fewer clock reads
         }
         assertThat(backend.log).isIn(List.of("try", "release"), List.of("try", "renew", "release"));
     }
 
     @RepeatedTest(READINGS) // C6, G5
-    void aReleaseInTheMiddleOfAReleaseSendsNothing(RepetitionInfo reading) {
+    void aReleaseDuringAnotherReleaseIsSentOnce(RepetitionInfo reading) {
         clock.atReading(reading.getCurrentRepetition(), this::release);
 
         release();
@@ -94,7 +95,7 @@ class LeaseTransitionTest {
     }
 
     @RepeatedTest(READINGS) // C6, B2
-    void aReleaseInTheMiddleOfALossSendsNothing(RepetitionInfo reading) {
+    void aReleaseDuringALossEndsTheLeaseOnce(RepetitionInfo reading) {
         time.advanceTimeBy(ofSeconds(4));
         clock.atReading(reading.getCurrentRepetition(), this::release);
 
@@ -111,7 +112,7 @@ class LeaseTransitionTest {
 
         client.acquire(REQUEST).subscribe(next::add);
 
-        release(); // in case there are fewer readings
+        release(); // in case the step had fewer clock reads
         backend.granted(1, 8);
         assertThat(backend.log).containsExactly("try", "release", "try");
         assertThat(next).hasSize(1);
@@ -123,7 +124,7 @@ class LeaseTransitionTest {
         return losses.size();
     }
 
-    /** Virtual time, with a step in the middle of a reading of the monotonic clock. */
+    /** Virtual time that runs a given step during a chosen read of the monotonic clock. */
     private static final class InterruptedTime implements Scheduler {
         private final Scheduler time;
         private @Nullable Runnable step;

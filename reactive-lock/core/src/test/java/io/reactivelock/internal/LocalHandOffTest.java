@@ -25,7 +25,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Waiters of one client for one lock, against replies that come when the test says so. */
+/** Tests one client's waiters for one lock, against a scripted backend. */
 class LocalHandOffTest {
     /** Valid for 9.9 s, renewed at about 3 s. */
     private static final LockRequest REQUEST = LockRequest.of("a")
@@ -57,7 +57,7 @@ class LocalHandOffTest {
         return client.acquire(request).subscribe(leases::add);
     }
 
-    /** So many acquires, of which the first has a lease that came with a token for each. */
+    /** Starts several acquires, and grants the first a lease with enough tokens for all of them. */
     private void acquired(int count, boolean contended) {
         acquire();
         for (int i = 1; i < count; i++) {
@@ -100,14 +100,14 @@ class LocalHandOffTest {
     }
 
     @Test
-    void thereIsOneContenderAndItAsksForATokenForEachOfThem() {
+    void oneContenderRequestsTokensForAllLocalWaiters() {
         acquire();
         acquire();
         acquire();
         assertThat(backend.log).containsExactly("enqueue");
         backend.granted(0, 7, 1, false);
         last().release().subscribe();
-        // the only token is used: back to the backend, and there in this order
+        // the only token is used up, so the client releases first and then enqueues again
         assertThat(backend.log).containsExactly("enqueue", "release", "enqueue");
         assertThat(backend.commands.get(1).tokens()).isEqualTo(2);
         assertThat(backend.commands.get(1).holder())
@@ -118,7 +118,7 @@ class LocalHandOffTest {
     }
 
     @Test // F11
-    void theNumberOfLeasesBoundsARun() {
+    void theLeaseCountLimitsLocalHandOffs() {
         client = client(2, ofSeconds(1));
         acquired(3, false);
         last().release().subscribe();
@@ -128,7 +128,7 @@ class LocalHandOffTest {
     }
 
     @Test // F11
-    void timeBoundsARunAndBeforeItEndsThoseWhoWaitTakeTheirPlaceAtTheBackend() {
+    void waitersJoinTheBackendsQueueAtTheHandOffTimeLimit() {
         acquired(2, false);
         time.advanceTimeBy(ofMillis(49));
         assertThat(backend.log).isEmpty();
@@ -141,7 +141,7 @@ class LocalHandOffTest {
     }
 
     @Test // F11
-    void whereOthersWaitAtTheBackendATenthOfTheBoundHolds() {
+    void remoteWaitersCutTheLeaseCountToATenth() {
         acquired(12, true);
         for (int i = 0; i < 10; i++) {
             last().release().subscribe();
@@ -151,7 +151,7 @@ class LocalHandOffTest {
     }
 
     @Test // F11
-    void whereOthersWaitAtTheBackendATenthOfTheTimeHolds() {
+    void remoteWaitersCutTheHandOffTimeToATenth() {
         acquired(2, true);
         time.advanceTimeBy(ofMillis(5));
         last().release().subscribe();
@@ -159,7 +159,7 @@ class LocalHandOffTest {
     }
 
     @Test // F11
-    void whenOthersComeToWaitTheBoundShortensAtOnce() {
+    void aContentionSignalCutsTheLeaseCountAtOnce() {
         acquired(12, false);
         for (int i = 0; i < 5; i++) {
             last().release().subscribe();
@@ -171,14 +171,14 @@ class LocalHandOffTest {
         }
         assertThat(leases).hasSize(10);
         assertThat(backend.log).containsExactly("release", "enqueue");
-        // and whoever has the lock next starts anew
+        // the next grant starts a new count
         backend.granted(1, 100, 2, false);
         last().release().subscribe();
         assertThat(tokens()).endsWith(100L, 101L);
     }
 
     @Test // F11
-    void whenOthersComeToWaitThoseWhoWaitHereTakeTheirPlaceSoon() {
+    void aContentionSignalSendsLocalWaitersToTheBackendSooner() {
         acquired(2, false);
         backend.signals
                 .tryEmitNext(new WaitSignal.Contended(backend.commands.get(0).holder()))
@@ -201,21 +201,21 @@ class LocalHandOffTest {
     }
 
     @Test // F10
-    void theLossOfTheGrantIsTheLossOfWhoeverHasIt() {
+    void theLossOfTheGrantEndsTheCurrentLease() {
         client = client(100, ofSeconds(30));
         acquired(3, false);
         time.advanceTimeBy(ofSeconds(3));
         assertThat(backend.log).containsExactly("renew");
-        last().release().subscribe(); // the renewal is still on its way
+        last().release().subscribe(); // the renewal is still in flight
         backend.renewed(0, false);
         assertThat(leases).hasSize(2);
         assertThat(loss(last()).reason()).isEqualTo(Reason.TAKEN);
-        // and the third contends anew
+        // the third waiter goes back to the backend
         assertThat(backend.log).containsExactly("renew", "enqueue");
     }
 
     @Test // F10
-    void aRenewalThatIsAnsweredAfterTheHandOnCountsForTheNext() {
+    void aRenewalReplyAfterTheHandOffExtendsTheNextLease() {
         client = client(100, ofSeconds(30));
         acquired(2, false);
         time.advanceTimeBy(ofSeconds(3));
@@ -241,7 +241,7 @@ class LocalHandOffTest {
     }
 
     @Test
-    void aTokenThatIsTooLowForTheNextSendsItToTheBackend() {
+    void aWaiterThatNeedsAHigherTokenGoesToTheBackend() {
         acquire();
         acquire(REQUEST.tokenAbove(50));
         backend.granted(0, 7, 2, false);
@@ -253,7 +253,7 @@ class LocalHandOffTest {
     }
 
     @Test // A1
-    void aGrantWhoseWaiterHasLeftIsReturnedIfItsTokenIsTooLowForTheNext() {
+    void releasesAnAbandonedGrantIfItsTokenIsTooLowForTheNextWaiter() {
         Disposable first = acquire();
         acquire(REQUEST.tokenAbove(7));
         first.dispose();
@@ -323,14 +323,14 @@ class LocalHandOffTest {
     }
 
     @Test
-    void aBackendThatIgnoresTheNumberToExceedIsNotAskedForEver() {
+    void acceptsAGrantFromABackendThatIgnoresTokenAbove() {
         acquire(REQUEST.tokenAbove(50));
         backend.granted(0, 7);
-        assertThat(tokens()).containsExactly(7L); // the guard refuses it, and says so
+        assertThat(tokens()).containsExactly(7L); // the guard will refuse this token
     }
 
     @Test
-    void otherTermsHaveAContenderOfTheirOwn() {
+    void requestsWithDifferentSettingsContendSeparately() {
         acquire();
         acquire(REQUEST.leaseTime(ofSeconds(20)));
         acquire(REQUEST.withoutRenewal());
@@ -338,7 +338,7 @@ class LocalHandOffTest {
     }
 
     @Test // F5
-    void whoeverCancelsIsPassedOverAndTheLastOneEndsTheContention() {
+    void skipsCancelledWaitersAndLeavesTheQueueWithTheLastOne() {
         Disposable first = acquire();
         Disposable second = acquire();
         Disposable third = acquire();
@@ -357,7 +357,7 @@ class LocalHandOffTest {
     }
 
     @Test // F10
-    void whoReleasesIsToldBeforeTheNextOneWorks() {
+    void theReleaseCompletesBeforeTheNextWaiterRuns() {
         List<String> order = new ArrayList<>();
         acquire();
         client.acquire(REQUEST).subscribe(next -> order.add("next"));
@@ -369,7 +369,7 @@ class LocalHandOffTest {
     }
 
     @Test // B15
-    void theLongestHoldOfOneLeaseIsNotThatOfTheNext() {
+    void theNextLeaseDoesNotInheritTheMaximumHold() {
         acquire(REQUEST.maxHold(ofMillis(300)));
         acquire();
         backend.granted(0, 7, 2, false);
@@ -385,7 +385,7 @@ class LocalHandOffTest {
     }
 
     @Test // F10
-    void aLongestHoldCountsFromTheLeaseNotFromTheGrant() {
+    void theMaximumHoldCountsFromTheLeaseNotFromTheGrant() {
         acquire();
         acquire(REQUEST.maxHold(ofSeconds(5)));
         backend.granted(0, 7, 2, false);
@@ -421,7 +421,7 @@ class LocalHandOffTest {
     }
 
     @Test
-    void aReleaseWithinADeliveryDefersTheNextOfTheSameLockOnly() {
+    void aReleaseDuringADeliveryDefersOnlyTheNextWaiterOfThatLock() {
         List<String> order = new ArrayList<>();
         client.acquire(REQUEST.name("b")).subscribe(lease -> order.add("other lock"));
         client.acquire(REQUEST).subscribe(lease -> {
@@ -438,7 +438,7 @@ class LocalHandOffTest {
 
     @Test
     @Tag("long")
-    void aLongQueueIsNoDeepStack() {
+    void aLongQueueDoesNotOverflowTheStack() {
         client = client(100_000, ofSeconds(1));
         int count = 50_000;
         List<Integer> done = new ArrayList<>();
@@ -452,7 +452,7 @@ class LocalHandOffTest {
     }
 
     @Test // C7
-    void nothingIsHandedOnByADispose() {
+    void closeHandsNothingOff() {
         acquired(3, false);
         List<Object> ends = new ArrayList<>();
         client.acquire(REQUEST).subscribe(ends::add, ends::add);

@@ -23,10 +23,10 @@ class LossSignalTest {
     private final LossSignal signal = new LossSignal();
 
     @Test
-    @DisplayName("each subscriber is told, before and after the end, when it asks")
-    void tellsEach() {
-        List<Object> told = new ArrayList<>();
-        signal.subscribe(told::add, told::add, () -> told.add("complete"));
+    @DisplayName("each subscriber gets the loss when it requests, whether it subscribed before or after")
+    void emitsTheLossToEarlyAndLateSubscribers() {
+        List<Object> received = new ArrayList<>();
+        signal.subscribe(received::add, received::add, () -> received.add("complete"));
         StepVerifier late = StepVerifier.create(signal, 0)
                 .then(() -> signal.emit(LOSS))
                 .expectNoEvent(Duration.ofNanos(1))
@@ -35,31 +35,31 @@ class LossSignalTest {
                 .expectComplete()
                 .verifyLater();
         late.verify(Duration.ofMinutes(2));
-        assertThat(told).containsExactly(LOSS, "complete");
+        assertThat(received).containsExactly(LOSS, "complete");
         StepVerifier.create(signal).expectNext(LOSS).verifyComplete();
     }
 
     @Test
-    @DisplayName("a release completes it empty, whatever was asked for")
-    void completes() {
+    @DisplayName("a release completes it empty, even without demand")
+    void completesEmptyWithoutDemand() {
         StepVerifier.create(signal, 0).then(signal::complete).verifyComplete();
         StepVerifier.create(signal).verifyComplete();
     }
 
     @Test
-    @DisplayName("who cancelled is not told")
-    void cancelled() {
-        List<Object> told = new ArrayList<>();
-        Disposable first = signal.subscribe(told::add, told::add, () -> told.add("complete"));
-        signal.subscribe(told::add, told::add, () -> told.add("other"));
+    @DisplayName("a cancelled subscriber gets no signal")
+    void skipsACancelledSubscriber() {
+        List<Object> received = new ArrayList<>();
+        Disposable first = signal.subscribe(received::add, received::add, () -> received.add("complete"));
+        signal.subscribe(received::add, received::add, () -> received.add("other"));
         first.dispose();
         signal.emit(LOSS);
-        assertThat(told).containsExactly(LOSS, "other");
+        assertThat(received).containsExactly(LOSS, "other");
     }
 
     @Test
-    @DisplayName("20,000 subscribers that come and go cost no square: neither copies the others")
-    void linear() {
+    @DisplayName("20,000 subscribers that come and go allocate linear memory")
+    void allocatesLinearlyInTheNumberOfSubscribers() {
         ThreadMXBean threads =
                 (ThreadMXBean) ManagementFactory.getPlatformMXBean(java.lang.management.ThreadMXBean.class);
         long before = threads.getCurrentThreadAllocatedBytes();
@@ -67,7 +67,7 @@ class LossSignalTest {
                 .mapToObj(i -> signal.subscribe(loss -> {}))
                 .toList();
         all.forEach(Disposable::dispose);
-        // an array that is copied with each of them would be 1.6 GB in the end
+        // a copy-on-write array would allocate 1.6 GB
         assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(100_000_000);
     }
 }

@@ -93,7 +93,7 @@ class ObserverTest {
     }
 
     @Test
-    void anAcquireAndItsLeaseAreTold() {
+    void reportsAnAcquireItsGrantAndItsRelease() {
         acquire();
         time.advanceTimeBy(ofMillis(5));
         backend.granted(0, 7);
@@ -110,7 +110,7 @@ class ObserverTest {
     }
 
     @Test
-    void aRoundOfRenewalsIsToldAsItEnds() {
+    void reportsARenewalRoundWhenItEnds() {
         acquire();
         backend.granted(0, 7);
         time.advanceTimeBy(ofSeconds(3));
@@ -124,7 +124,7 @@ class ObserverTest {
     }
 
     @Test
-    void aHandOffInsideTheClientIsTold() {
+    void reportsALocalHandOff() {
         acquire();
         backend.granted(0, 7, 10, false);
         acquire();
@@ -142,7 +142,7 @@ class ObserverTest {
     }
 
     @Test
-    void howAnAcquireEndsWithoutALeaseIsTold() {
+    void reportsEachWayAnAcquireEndsWithoutALease() {
         client.tryAcquire(REQUEST).subscribe();
         backend.busy(0, ofSeconds(5));
         acquire().dispose();
@@ -168,7 +168,7 @@ class ObserverTest {
 
     /** The event "queued" is an effect outside the lock's monitor, so the acquire may end before it. */
     @Test
-    void anAcquireThatHasEndedIsNotToldToWait() {
+    void doesNotReportAnEndedAcquireAsQueued() {
         DefaultLockClient observed = new DefaultLockClient(
                 backend, LockClientOptions.defaults().scheduler(time).observer(new Recorder()));
         Disposable acquire = observed.acquire(REQUEST).subscribe(leases::add, e -> {});

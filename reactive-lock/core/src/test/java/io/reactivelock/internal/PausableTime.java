@@ -15,7 +15,7 @@ final class PausableTime implements Scheduler {
         this.timers = timers;
     }
 
-    /** Both clocks go on, and no timer runs: a process that stood still. */
+    /** Simulates a paused process: both clocks advance, but no timer runs. */
     void ahead(Duration by) {
         ahead = ahead.plus(by);
     }

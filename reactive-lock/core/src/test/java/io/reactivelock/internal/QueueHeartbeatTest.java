@@ -24,7 +24,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Many who wait for locks that others hold and renew, while nothing happens. F1 */
+/** F1: many waiters wait for locks that other clients hold and renew. */
 class QueueHeartbeatTest {
     private static final Duration INTERVAL = ofMillis(500);
 
@@ -33,9 +33,9 @@ class QueueHeartbeatTest {
     private final LockClient client =
             LockClient.create(server, LockClientOptions.defaults().scheduler(time));
 
-    /** Answers each attempt at once: held, for 20 to 30 seconds more. */
+    /** Answers each attempt at once: the lock is held for another 20 to 30 seconds. */
     private final class Server extends ScriptedBackend.Queue {
-        /** How many attempts came at each moment. */
+        /** The number of attempts at each moment. */
         final SortedMap<Long, Integer> attemptsAt = new TreeMap<>();
 
         int heartbeats;
@@ -67,7 +67,7 @@ class QueueHeartbeatTest {
             return attemptsAt.values().stream().mapToInt(count -> count).sum();
         }
 
-        void forget() {
+        void resetCounts() {
             attemptsAt.clear();
             heartbeats = 0;
         }
@@ -91,11 +91,11 @@ class QueueHeartbeatTest {
     void tenThousandWaitersCostAtMostTwentyCallsASecond() {
         wait(10_000);
         time.advanceTimeBy(ofSeconds(60));
-        server.forget();
+        server.resetCounts();
 
         time.advanceTimeBy(ofSeconds(60));
 
-        // of those that ask at one moment two leave alone, and the others by the hundred
+        // of the attempts at one moment, two are sent alone and the others in batches of a hundred
         int calls = server.attemptsAt.values().stream()
                 .mapToInt(attempts -> 2 + (attempts + 97) / 100)
                 .sum();
@@ -105,10 +105,10 @@ class QueueHeartbeatTest {
     }
 
     @Test
-    void aHeartbeatThatIsNotHeardMakesEveryWaiterAskAgainWithinASecond() {
+    void aMissedHeartbeatMakesEveryWaiterRetryWithinASecond() {
         wait(10);
         time.advanceTimeBy(INTERVAL.multipliedBy(3));
-        server.forget();
+        server.resetCounts();
 
         server.isHeard = false; // from here on, signals are lost
         time.advanceTimeBy(INTERVAL);
@@ -122,11 +122,11 @@ class QueueHeartbeatTest {
     }
 
     @Test
-    void aHeartbeatThatFailsIsNotHeardEither() {
+    void aFailedHeartbeatCountsAsMissed() {
         wait(10);
         server.isHeard = false;
         server.answer = Mono.error(new IllegalStateException("no right to do so"));
-        server.forget();
+        server.resetCounts();
 
         time.advanceTimeBy(INTERVAL.multipliedBy(4));
 
@@ -134,9 +134,9 @@ class QueueHeartbeatTest {
     }
 
     @Test
-    void aServerThatIsSlowToAnswerIsNotAskedByEveryWaiterAsWell() {
+    void waitersDoNotRetryWhileAHeartbeatAwaitsItsReply() {
         wait(10);
-        server.forget();
+        server.resetCounts();
         server.isHeard = false;
         server.answer = Mono.never();
 
@@ -144,13 +144,13 @@ class QueueHeartbeatTest {
         assertThat(server.heartbeats).isEqualTo(1);
         assertThat(server.attempts()).isZero();
 
-        time.advanceTimeBy(ofSeconds(1)); // and given up, for its answer may be lost
+        time.advanceTimeBy(ofSeconds(1)); // the client gives up on the heartbeat, because its reply may be lost
         assertThat(server.heartbeats).isEqualTo(2);
         assertThat(server.attempts()).isEqualTo(10);
     }
 
     @Test
-    void nobodyWaitsWithoutAHeartbeatAndNoneIsSentForNobody() {
+    void sendsHeartbeatsOnlyWhileThereAreWaiters() {
         assertThat(server.heartbeats).isZero();
         Disposable waiters = wait(1);
         time.advanceTimeBy(INTERVAL);

@@ -48,7 +48,7 @@ class ReleaseTaskTest {
     }
 
     @Test
-    void goesOnWhenNobodyWaitsForItAnyMore() {
+    void keepsRetryingAfterTheCallerHasTimedOut() {
         acquireAndRelease();
         fail(0);
         time.advanceTimeBy(ofMillis(5));
@@ -72,7 +72,7 @@ class ReleaseTaskTest {
     }
 
     @Test
-    void endsWithTheLeaseTime() {
+    void stopsRetryingAfterTheLeaseTime() {
         acquireAndRelease();
         for (int failed = 0; failed < backend.releases.size(); failed++) {
             fail(failed);
@@ -83,7 +83,7 @@ class ReleaseTaskTest {
     }
 
     @Test
-    void aLateAnswerIsNoSecondResult() {
+    void aLateReplyEmitsNoSecondResult() {
         Lease lease = acquireAndRelease();
         time.advanceTimeBy(ofMillis(5));
         backend.releases.get(0).tryEmitValue(true).orThrow();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Very many leases that are due at once. */
+/** Checks the renewal of thousands of leases that are due at the same time. */
 class RenewalBatcherTest {
     private static final int LEASES = 5_500;
 
@@ -79,7 +79,7 @@ class RenewalBatcherTest {
     }
 
     @Test // B6
-    void aLeaseThatIsDueAgainKeepsItsOnePlaceInTheLine() {
+    void aLeaseThatIsDueAgainIsNotQueuedTwice() {
         acquire(ofMillis(16)); // each lease is due again every 8 ms
         time.advanceTimeBy(ofMillis(16 + 40));
 

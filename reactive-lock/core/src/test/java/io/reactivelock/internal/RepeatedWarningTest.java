@@ -24,8 +24,8 @@ class RepeatedWarningTest {
             });
 
     @Test
-    @DisplayName("an outage is told with its stack, and then counted")
-    void counts() {
+    @DisplayName("an outage is logged once with its stack trace, and then counted")
+    void logsTheFirstFailureAndCountsTheRest() {
         RepeatedWarning warning = new RepeatedWarning(log, "It is gone", now::get);
         IllegalStateException reason = new IllegalStateException("connection refused");
         IntStream.range(0, 350).forEach(i -> warning.log(reason));

@@ -23,7 +23,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** A backend whose every reply is given by the test, at the moment and in the order that the test chooses. */
+/** A backend that replies only when the test says so, in the order that the test chooses. */
 class ScriptedBackend implements LockBackend {
     final List<String> log = new ArrayList<>();
     final List<AcquireCommand> commands = new ArrayList<>();
@@ -36,7 +36,7 @@ class ScriptedBackend implements LockBackend {
     final Sinks.Empty<Void> pong = Sinks.empty();
     LeaseTimes leaseTimes = new LeaseTimes(Duration.ofMillis(1), Duration.ofDays(365), Duration.ofMillis(1));
 
-    /** Where this backend tells of losses; null where it cannot. */
+    /** The backend's loss signals, or null if it has none. */
     Sinks.@Nullable Many<Holder> losses;
 
     /** Called with the number of each attempt, to answer it at once. */
@@ -47,9 +47,9 @@ class ScriptedBackend implements LockBackend {
         return attempt("try", command);
     }
 
-    Mono<AttemptResult> attempt(String what, AcquireCommand command) {
+    Mono<AttemptResult> attempt(String operation, AcquireCommand command) {
         return Mono.defer(() -> {
-            log.add(what);
+            log.add(operation);
             commands.add(command);
             Sinks.One<AttemptResult> reply = Sinks.one();
             attempts.add(reply);
@@ -161,7 +161,7 @@ class ScriptedBackend implements LockBackend {
                 .orThrow();
     }
 
-    /** The same with a queue. */
+    /** A scripted backend with a wait queue. */
     static class Queue extends ScriptedBackend implements WaitQueue {
         @Override
         public Optional<WaitQueue> waitQueue() {

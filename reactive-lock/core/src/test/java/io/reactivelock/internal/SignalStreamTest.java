@@ -22,7 +22,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 class SignalStreamTest {
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
 
-    /** The ends of the subscriptions so far; one that is not scripted goes on. */
+    /** The result of each subscription in turn. Later subscriptions never end. */
     private final List<Flux<WaitSignal>> ends = new ArrayList<>();
 
     private int subscriptions;
@@ -46,8 +46,8 @@ class SignalStreamTest {
     }
 
     @Test
-    @DisplayName("are subscribed to again after each failure, be it permanent, and after a completion")
-    void neverEnd() {
+    @DisplayName("are resubscribed after each failure, even a permanent one, and after a completion")
+    void areResubscribedAfterAnyEnd() {
         for (Kind kind : Kind.values()) {
             ends.add(Flux.error(new LockBackendException("a", kind, "the role may not log in", null)));
         }
@@ -58,14 +58,14 @@ class SignalStreamTest {
     }
 
     @Test
-    @DisplayName("are asked for no more than a waiting acquire asks, while they are refused")
+    @DisplayName("are resubscribed with back-off while the backend refuses them")
     @Tag("long")
-    void isPatient() {
+    void areResubscribedWithBackOff() {
         for (int i = 0; i < 100_000; i++) {
             ends.add(Flux.error(new LockBackendException("a", Kind.PERMANENT, "the role may not log in", null)));
         }
         waitForAnHour();
-        // half the longest back-off of a second on average
+        // the average delay is half of the maximum back-off of one second
         assertThat(subscriptions).isBetween(3_600, 4 * 3_600);
     }
 }

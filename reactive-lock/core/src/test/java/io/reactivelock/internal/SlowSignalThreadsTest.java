@@ -23,7 +23,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** The timer runs in virtual time, and each task of the signal threads runs when the test says so. */
+/** Runs the timer in virtual time, and holds each task of the signal threads until the test runs it. */
 class SlowSignalThreadsTest {
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(10))

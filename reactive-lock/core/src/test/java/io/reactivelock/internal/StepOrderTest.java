@@ -110,15 +110,15 @@ class StepOrderTest {
     @Test // G6, G8
     void noForeignCodeRunsUnderAMonitor() {
         MonitorWatch watch = new MonitorWatch();
-        backend.onAttempt = attempt -> watch.look("attempt");
-        beforeRelease = () -> watch.look("release");
+        backend.onAttempt = attempt -> watch.note("attempt");
+        beforeRelease = () -> watch.note("release");
         LockClient watched = LockClient.create(
                 backend,
                 options.scheduler(watch.around(Scheduler.class, time))
                         .observer(watch.around(LockObserver.class, new LockObserver() {})));
         Stream.of(REQUEST, REQUEST, REQUEST, REQUEST.waitTime(ofSeconds(1)))
                 .forEach(request -> watched.acquire(request)
-                        .doOnEach(signal -> watch.look("subscriber"))
+                        .doOnEach(signal -> watch.note("subscriber"))
                         .subscribe(leases::add, e -> {}));
 
         backend.busy(0, ofMillis(1));
@@ -135,10 +135,10 @@ class StepOrderTest {
     }
 
     @Test
-    void theWatchSeesAMonitor() { // the control
+    void theWatchDetectsAHeldMonitor() { // the control
         MonitorWatch watch = new MonitorWatch();
         synchronized (watch) {
-            watch.look("control");
+            watch.note("control");
         }
         assertThat(watch.underMonitor).hasSize(1);
     }
@@ -148,7 +148,7 @@ class StepOrderTest {
         final Set<String> calls = new TreeSet<>();
         final Set<String> underMonitor = new TreeSet<>();
 
-        void look(String call) {
+        void note(String call) {
             calls.add(call);
             long[] thread = {Thread.currentThread().getId()};
             Stream.of(ManagementFactory.getThreadMXBean()
@@ -162,7 +162,7 @@ class StepOrderTest {
         <T> T around(Class<T> type, T target) {
             return type.cast(Proxy.newProxyInstance(
                     type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                        look(method.getName());
+                        note(method.getName());
                         Object result = method.invoke(target, arguments);
                         return result instanceof Scheduler.Worker worker
                                 ? around(Scheduler.Worker.class, worker)

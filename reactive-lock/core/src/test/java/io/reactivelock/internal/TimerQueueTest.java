@@ -42,7 +42,7 @@ class TimerQueueTest {
     }
 
     @Test
-    void firesWhatIsDueInOrderHoweverItWasMovedAbout() {
+    void firesDueEntriesInOrderAfterMovesAndCancels() {
         Random random = new Random(42);
         List<Entry> entries = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {
@@ -150,7 +150,7 @@ class TimerQueueTest {
 
     @Test
     void theClockMayWrapAround() {
-        // nanoTime has no zero: sums may overflow, differences do not
+        // nanoTime has an arbitrary origin, so sums may overflow and only differences are meaningful
         long start = Long.MAX_VALUE - 10;
         LeaseClock wrapping = new LeaseClock(shifted(start), true);
         TimerQueue wrapped = new TimerQueue(wrapping, time.createWorker());
@@ -186,7 +186,7 @@ class TimerQueueTest {
     }
 
     @Test // C7
-    void closingTellsWhatIsLeftAndTakesNothingMore() {
+    void closeNotifiesPendingEntriesAndRejectsNewOnes() {
         Entry entry = new Entry();
         queue.schedule(entry, 1_000);
         queue.close();

@@ -16,7 +16,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Attempts and releases whose reply is empty, or missing until a timeout or until the client closes. */
+/** Attempts and releases that get an empty reply, or none until a timeout or until the client closes. */
 class UnansweredRequestsTest {
     private static final LockRequest REQUEST =
             LockRequest.of("a").leaseTime(ofSeconds(10)).waitTime(ofSeconds(60));

@@ -42,7 +42,7 @@ class UnusedNamesTest {
     }
 
     @Test
-    void everyTenMinutesWhileItIsActive() {
+    void sweepsEveryTenMinutesWhileActive() {
         attempt();
         time.advanceTimeBy(ofHours(5));
         assertThat(steps).isEmpty();
@@ -55,7 +55,7 @@ class UnusedNamesTest {
     }
 
     @Test
-    void againAfterAFailure() {
+    void sweepsAgainAfterAFailure() {
         replies.add(Mono.error(new IllegalStateException("no permission")));
         for (int sweep = 0; sweep < 2; sweep++) {
             time.advanceTimeBy(ofMinutes(10));
@@ -65,7 +65,7 @@ class UnusedNamesTest {
     }
 
     @Test
-    void onRequestUntilNoneIsLeft() {
+    void sweepsOnRequestUntilNoNameIsLeft() {
         replies.addAll(List.of(Mono.just(true), Mono.just(true)));
         assertThat(client.forgetUnused("order:", ZERO).toFuture()).isCompleted();
         assertThat(steps).hasSize(3).containsOnly("order: PT0S");

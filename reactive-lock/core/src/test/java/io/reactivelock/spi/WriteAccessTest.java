@@ -16,7 +16,7 @@ class WriteAccessTest {
 
     @Test
     @DisplayName("A12: only a denial that follows an accepted write is an unknown outcome")
-    void doubtsTheFirstDenial() {
+    void reportsTheFirstDenialAfterAWriteAsUnknown() {
         assertThatThrownBy(() -> write(Mono.error(denial))).isSameAs(denial);
         write(Mono.empty());
         assertThatThrownBy(() -> write(Mono.error(new IllegalStateException())))
