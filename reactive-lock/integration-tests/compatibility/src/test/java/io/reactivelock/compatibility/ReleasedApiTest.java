@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Compares the jars of the checkout with the jars of each release. The newest release has passed these tests, so it
- * has the API of the earlier ones. Only the nightly run builds those.
+ * Compares the jars of the checkout with the jars of each release. The newest release has passed these tests, so it has
+ * the API of the earlier releases, which only the nightly run builds.
  */
 class ReleasedApiTest {
     @Nested
