@@ -21,15 +21,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Each published artifact in a project of its own, and each pair that is used together. A project is called as its
- * artifacts, joined by {@code +}; its program, if it has one, is in {@code src/test/programs}.
+ * Tests each published artifact in its own project, and each pair that is used together. A project's name is its
+ * artifacts joined by {@code +}. Its program, if it has one, is in {@code src/test/programs}.
  */
 @Tag("long")
 @DisplayName("A project with our artifacts alone")
 class ArtifactsTest {
     private static final Path PROGRAMS = Path.of("src", "test", "programs");
 
-    /** Artifacts that do nothing without a backend, a framework or a compiler of their own. */
+    /** Artifacts that need a backend, a framework or another compiler to run. */
     private static final List<String> IN_APPLICATIONS = List.of(
             "reactive-lock-kotlin",
             "reactive-lock-sql",
@@ -71,8 +71,8 @@ class ArtifactsTest {
     }
 
     @Test
-    @DisplayName("is there for each of them, with a program")
-    void covers() throws IOException {
+    @DisplayName("has a program for each artifact that runs alone")
+    void hasAProgramForEachArtifact() throws IOException {
         List<String> programs = programs();
         assertThat(published)
                 .hasSizeGreaterThan(30)
@@ -82,14 +82,14 @@ class ArtifactsTest {
     }
 
     @Test
-    @DisplayName("may import the BOM before or after any other, for it names our artifacts alone")
-    void bomHasNothingElse() throws IOException {
+    @DisplayName("may import the BOM before or after any other, because it manages only our artifacts")
+    void theBomManagesOnlyOurArtifacts() throws IOException {
         assertThat(UserProjects.groups()).containsExactly("io.reactivelock");
     }
 
     @TestFactory
     @DisplayName("gets versions that fit together:")
-    Stream<DynamicTest> fits() {
+    Stream<DynamicTest> getsCompatibleVersions() {
         return projects.stream()
                 .map(project -> dynamicTest(
                         project,
@@ -100,7 +100,7 @@ class ArtifactsTest {
     @TestFactory
     @Tag("nightly")
     @DisplayName("runs:")
-    Stream<DynamicTest> runs() throws IOException {
+    Stream<DynamicTest> runsTheCurrentAndTheReleasedPrograms() throws IOException {
         return programs().stream()
                 .map(project -> dynamicTest(project, () -> {
                     for (String program : versionsOf(project)) {
@@ -132,7 +132,7 @@ class ArtifactsTest {
         }
     }
 
-    /** Libraries that bring a network, in any order: Maven prefers the version that it meets first. */
+    /** Returns each pair of network libraries in both orders, because Maven prefers the version that it meets first. */
     private static List<String> pairs() {
         List<String> pairs = new ArrayList<>();
         for (String first : NETWORKED) {

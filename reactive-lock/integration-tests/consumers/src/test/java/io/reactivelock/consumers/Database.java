@@ -24,7 +24,7 @@ record Database(String url, String username, String password) {
         return database;
     }
 
-    /** Skips the test, with the reason, without that server. */
+    /** Skips the test and reports the reason if MariaDB is missing. */
     static Database mariaDb() {
         MySqlFlavour.MARIADB.missing().ifPresent(Assumptions::abort);
         MySqlDatabase database = MySqlServer.shared(MySqlFlavour.MARIADB).newDatabase();

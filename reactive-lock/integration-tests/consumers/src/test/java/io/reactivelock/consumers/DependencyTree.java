@@ -12,7 +12,7 @@ import org.apache.maven.artifact.versioning.ComparableVersion;
 
 /** Finds conflicts in the output of {@code dependency:tree -Dverbose}. */
 final class DependencyTree {
-    /** Libraries whose parts work only with parts of the same version. */
+    /** Libraries that work only if all their artifacts have the same version. */
     private static final Set<String> FAMILIES =
             Set.of("io.netty", "io.grpc", "io.projectreactor.netty", "io.vertx", "io.lettuce");
 
@@ -20,8 +20,8 @@ final class DependencyTree {
     private static final Pattern APART = Pattern.compile("netty-(tcnative|jni-util).*");
 
     /**
-     * Libraries of which an application may have an older one than was asked for: the application chooses SLF4J with its logger, and
-     * annotations do nothing at run time.
+     * Libraries that may be older than requested: the application chooses SLF4J with its logger, and annotations do
+     * nothing at run time.
      */
     private static final Set<String> ANY_VERSION = Set.of("org.slf4j:slf4j-api", "org.jetbrains:annotations");
 
@@ -31,7 +31,7 @@ final class DependencyTree {
 
     private DependencyTree() {}
 
-    /** Returns one line for each conflict; none if every library gets what it needs. */
+    /** Returns one line for each conflict, or none if every library gets the version that it needs. */
     static List<String> conflicts(List<String> tree) {
         List<String> conflicts = new ArrayList<>();
         Map<String, Set<String>> versions = new TreeMap<>();
@@ -61,7 +61,7 @@ final class DependencyTree {
         return conflicts;
     }
 
-    /** Compares major and minor version: a release that only mends faults offers the same methods. */
+    /** Compares major and minor version only, because a patch release has the same methods. */
     private static boolean isOlder(String version, String wanted) {
         return new ComparableVersion(minor(version)).compareTo(new ComparableVersion(minor(wanted))) < 0;
     }

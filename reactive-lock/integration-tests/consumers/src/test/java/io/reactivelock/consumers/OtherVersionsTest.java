@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Applications on frameworks that are older than those of this build. */
+/** Tests applications on older framework versions than this build uses. */
 @Tag("nightly")
 class OtherVersionsTest {
     private static final String OLD_BOOT = "boot-3.4";

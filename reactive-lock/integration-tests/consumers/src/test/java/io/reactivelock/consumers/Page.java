@@ -39,7 +39,7 @@ final class Page {
         return blocks.get(0);
     }
 
-    /** Puts an address in the place of the one that a block shows. */
+    /** Replaces the address that a block shows with a real address. */
     static String replace(String block, String shown, String actual) {
         assertThat(block).containsOnlyOnce(shown);
         return block.replace(shown, actual);

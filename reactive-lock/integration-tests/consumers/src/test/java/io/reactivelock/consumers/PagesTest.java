@@ -40,7 +40,7 @@ class PagesTest {
 
     @TestFactory
     @DisplayName("gets versions that fit together:")
-    Stream<DynamicTest> fits() {
+    Stream<DynamicTest> getsCompatibleVersions() {
         return projects().stream()
                 .map(project -> dynamicTest(
                         project,

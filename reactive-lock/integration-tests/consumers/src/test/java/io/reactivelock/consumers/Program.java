@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jetbrains.kotlin.cli.common.ExitCode;
 import org.jetbrains.kotlin.cli.jvm.K2JVMCompiler;
 
-/** A program of a user. Compiles and runs it, in a JVM of its own, on the class path that Maven gave its project. */
+/** A user's program. It compiles and runs in its own JVM, on the class path that Maven resolved for its project. */
 final class Program {
     private static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -32,7 +32,7 @@ final class Program {
         this.classPath = classes + File.pathSeparator + UserProjects.classPath(project);
     }
 
-    /** A program in a project whose class path is resolved. */
+    /** Returns a program in the project, after {@link UserProjects#resolve} has resolved its class path. */
     static Program of(String project) throws IOException {
         return new Program(project);
     }
@@ -96,17 +96,17 @@ final class Program {
         return builder.start();
     }
 
-    /** Returns what the program prints, with {@code \n} between its lines. */
+    /** Runs the program and returns its output, with {@code \n} between the lines. */
     String run(String mainClass, String... arguments) throws IOException, InterruptedException {
         Path output = folder.resolve("output.txt");
         Process process = start(mainClass, output, arguments);
         try {
             boolean ended = process.waitFor(2, TimeUnit.MINUTES);
-            String said = Files.readString(output).replace("\r\n", "\n");
+            String text = Files.readString(output).replace("\r\n", "\n");
             if (!ended || process.exitValue() != 0) {
-                throw new AssertionError((ended ? "failed: " : "did not end: ") + folder.getFileName() + "\n" + said);
+                throw new AssertionError((ended ? "failed: " : "did not end: ") + folder.getFileName() + "\n" + text);
             }
-            return said;
+            return text;
         } finally {
             process.destroyForcibly();
         }

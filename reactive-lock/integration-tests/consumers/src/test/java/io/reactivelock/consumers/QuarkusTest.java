@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class QuarkusTest {
     private static final Path APPLICATION = Path.of("..", "quarkus");
 
-    /** Apart from this repository, for Quarkus would take versions from the poms of a build around it. */
+    /** Outside this repository, because Quarkus would take versions from the poms of an enclosing build. */
     @TempDir
     private Path folder;
 

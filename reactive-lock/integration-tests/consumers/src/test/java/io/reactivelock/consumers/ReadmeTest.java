@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Does what the README says, in an empty folder, with the addresses of other servers. */
+/** Follows the README in an empty folder, with the addresses of the test servers. */
 @Tag("long")
 @DisplayName("The README's pom, program and command")
 class ReadmeTest {
@@ -21,7 +21,7 @@ class ReadmeTest {
 
     @Test
     @DisplayName("write to a guarded table")
-    void runs(@TempDir Path folder) throws Exception {
+    void writeToAGuardedTable(@TempDir Path folder) throws Exception {
         Page readme = Page.read("README.md");
         String program = readme.block("java", "void main(");
         program =

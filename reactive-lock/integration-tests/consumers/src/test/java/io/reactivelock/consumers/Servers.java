@@ -42,7 +42,7 @@ enum Servers {
         this.address = address;
     }
 
-    /** Returns the variables that a program reads. Skips its test, with the reason, where a server cannot be had. */
+    /** Returns the variables that a program reads. Skips its test and reports the reason if a server is missing. */
     static Map<String, String> of(String program) {
         Map<String, String> environment = new HashMap<>();
         for (Servers server : values()) {

@@ -44,7 +44,7 @@ record SpringProject(String boot) {
             """.formatted(boot) + parts);
     }
 
-    /** Returns what the application prints. */
+    /** Runs the application and returns its output. */
     String run() throws IOException, InterruptedException {
         Page page = Page.read(PAGE);
         PostgresServer postgres = PostgresServer.shared();

@@ -61,7 +61,7 @@ final class UserProjects {
         return managed("artifactId").toList();
     }
 
-    /** Returns the groups whose versions the BOM sets. */
+    /** Returns the groups of the artifacts that the BOM manages. */
     static Set<String> groups() throws IOException {
         return managed("groupId").collect(Collectors.toSet());
     }
@@ -139,14 +139,14 @@ final class UserProjects {
         properties.setProperty("verbose", "true");
         properties.setProperty("outputFile", TREE);
         properties.setProperty("mdep.outputFile", CLASS_PATH);
-        // which dependencies.xml names
+        // dependencies.xml refers to these properties
         for (String version : List.of("aws-sdk.version", "r2dbc-mariadb.version", "r2dbc-mssql.version")) {
             properties.setProperty(version, System.getProperty(version));
         }
         run(aggregator, properties, List.of("--quiet", DEPENDENCIES + "tree", DEPENDENCIES + "build-classpath"));
     }
 
-    /** Returns what {@code dependency:tree -Dverbose} says of a project. */
+    /** Returns a project's output of {@code dependency:tree -Dverbose}. */
     static List<String> tree(String name) throws IOException {
         return Files.readAllLines(folder(name).resolve(TREE));
     }
@@ -160,14 +160,14 @@ final class UserProjects {
      * Runs Maven in the folder of a pom, with the arguments of a command line. Fails with its output if the build
      * fails.
      *
-     * @return what it prints, with {@code \n} between the lines
+     * @return the output, with {@code \n} between the lines
      */
     static String run(Path pom, Properties properties, List<String> arguments) throws MavenInvocationException {
         @SuppressWarnings("JdkObsolete") // two threads append: Maven's output, and its errors
         StringBuffer output = new StringBuffer();
         Properties all = new Properties();
         all.putAll(properties);
-        // what the build has fetched already is not fetched again; our artifacts are not in there
+        // reuses the build's downloads, which do not include our artifacts
         all.setProperty("maven.repo.local.tail", System.getProperty("consumers.fetched"));
         InvocationRequest request = new DefaultInvocationRequest();
         request.setPomFile(pom.toFile());
