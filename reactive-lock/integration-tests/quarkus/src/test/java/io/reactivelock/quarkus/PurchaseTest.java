@@ -60,7 +60,7 @@ class PurchaseTest {
     SlowResource slow;
 
     @Test
-    void sellsWhatIsThere() throws Exception {
+    void sellsExactlyTheStock() throws Exception {
         stock("apple");
 
         List<CompletableFuture<Integer>> buyers =
@@ -127,7 +127,7 @@ class PurchaseTest {
         assertEquals(request.name(), found);
     }
 
-    /** Comes back when told to. */
+    /** Retries when the server asks for a retry. */
     private CompletableFuture<Integer> buy(String sku) {
         HttpRequest request = HttpRequest.newBuilder(shop.resolve("/items/" + sku + "/purchase"))
                 .POST(HttpRequest.BodyPublishers.noBody())
