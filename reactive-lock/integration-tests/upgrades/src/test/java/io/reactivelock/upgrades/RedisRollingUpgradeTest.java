@@ -76,7 +76,7 @@ class RedisRollingUpgradeTest {
 
     @Test
     @DisplayName("control: without the bridge, an old and a new client hold one lock at the same time")
-    void twoHolders() {
+    void twoClientsHoldOneLockWithoutTheBridge() {
         assertThat(old("try %s 0 1")).isPositive();
         assertThat(tryAcquire(plain, FIRST, 0)).isPositive();
         assertThat(old("release %s")).isOne();
@@ -84,7 +84,7 @@ class RedisRollingUpgradeTest {
 
     @Test
     @DisplayName("neighbouring versions exclude each other, and raised blocks of tokens carry forward and back")
-    void exclusionAndTokens() {
+    void neighbouringVersionsExcludeEachOtherWithRisingTokens() {
         long first = old("try %s " + ABOVE_THE_CLOCK + " 100");
         assertThat(tryAcquire(bridge, FIRST, 0)).isEqualTo(NO_GRANT);
         assertThat(old("release %s")).isOne();
@@ -109,7 +109,7 @@ class RedisRollingUpgradeTest {
 
     @Test
     @DisplayName("old and bridged clients hand the lock to each other's waiters")
-    void handOffs() {
+    void oldAndBridgedClientsHandOffToEachOther() {
         assertThat(old("try %s 0 1")).isPositive();
         assertThat(bridge.enqueue(command(FIRST, 0), LEASE).block(PATIENCE)).isInstanceOf(AttemptResult.Queued.class);
         assertThat(old("release %s")).isOne();
@@ -133,7 +133,7 @@ class RedisRollingUpgradeTest {
 
     @Test
     @DisplayName("both formats escape a name in the same way")
-    void escapedName() {
+    void bothFormatsEscapeANameAlike() {
         assertThat(old("try %s}{%% 0 1")).isPositive();
         assertThat(bridge.tryAcquire(new AcquireCommand(name + "}{%", FIRST, LEASE, 0, 1))
                         .block(PATIENCE))
@@ -142,7 +142,7 @@ class RedisRollingUpgradeTest {
 
     @Test
     @DisplayName("a counter loses no update and tokens rise during both steps and the rollback")
-    void counter() {
+    void losesNoUpdateDuringUpgradeAndRollback() {
         redis.set(name, "0").block(PATIENCE);
 
         countBesideBridges(ask("count %s " + UPDATES), "reactive-lock");
