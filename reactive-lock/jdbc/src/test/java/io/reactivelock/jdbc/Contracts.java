@@ -105,7 +105,7 @@ abstract class Contracts {
         assertThat(holder.release(held.name(), held.holder()).block(PATIENCE)).isTrue();
     }
 
-    /** Gives each test its own connections, so that its calls do not queue behind those of other tests. */
+    /** Gives each test its own connections, so that its calls do not queue behind other tests' calls. */
     abstract class Alone {
         final JdbcLockBackend own = store.backend();
 
