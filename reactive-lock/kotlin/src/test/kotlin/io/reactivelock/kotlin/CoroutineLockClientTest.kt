@@ -56,7 +56,7 @@ class CoroutineLockClientTest {
         client.close().block(Duration.ofMinutes(2))
     }
 
-    /** A cancel does not wait for what it sends. */
+    /** Polls, because a cancel does not wait for the release that it sends. */
     private suspend fun expectFree() = withTimeout(30_000) { while (isHeld) yield() }
 
     @Test
@@ -87,7 +87,7 @@ class CoroutineLockClientTest {
 
     @Test
     @DisplayName("C4: work runs under the lock, in the caller's context, and its result or failure follows the release")
-    fun works() = runBlocking<Unit>(CoroutineName("caller")) {
+    fun runsWorkUnderTheLockInTheCallersContext() = runBlocking<Unit>(CoroutineName("caller")) {
         val value = locks.withLock(request) { lease ->
             assertThat(isHeld).isTrue()
             assertThat(currentCoroutineContext()[CoroutineName]?.name).isEqualTo("caller")
@@ -105,14 +105,14 @@ class CoroutineLockClientTest {
         Lease.current(currentCoroutineContext()[ReactorContext]!!.context).orElseThrow()
 
     @Test
-    @DisplayName("A11: a lock inside of itself is refused at once")
-    fun nested() {
+    @DisplayName("A11: a nested acquire of the same lock is refused at once")
+    fun refusesANestedAcquireOfTheSameLock() {
         assertThrows<IllegalStateException> { runBlocking { locks.withLock(request) { locks.withLock(request) { } } } }
     }
 
     @Test
-    @DisplayName("tries once where it is to try")
-    fun tries() = runBlocking<Unit> {
+    @DisplayName("the try forms return null while the lock is held")
+    fun tryFormsReturnNullWhileTheLockIsHeld() = runBlocking<Unit> {
         val lease = locks.tryAcquire(request)!!
         assertThat(locks.tryAcquire(request)).isNull()
         assertThat(locks.tryWithLock(request) { "worked" }).isNull()
@@ -121,8 +121,8 @@ class CoroutineLockClientTest {
     }
 
     @Test
-    @DisplayName("C4: a cancelled coroutine keeps the lock until its work has ended, and then gives it back")
-    fun cancelled() = runBlocking<Unit> {
+    @DisplayName("C4: a cancelled coroutine keeps the lock until its work has ended, and then releases it")
+    fun keepsTheLockUntilCancelledWorkHasEnded() = runBlocking<Unit> {
         val began = CompletableDeferred<Unit>()
         val held = CompletableDeferred<Boolean>()
         val working = launch {
@@ -145,8 +145,8 @@ class CoroutineLockClientTest {
     }
 
     @Test
-    @DisplayName("A3, G2: an acquire that is cancelled in whichever moment leaves no lock")
-    fun cancelledAcquires() = runBlocking<Unit> {
+    @DisplayName("A3, G2: an acquire that is cancelled at any moment leaves no lock")
+    fun aCancelledAcquireLeavesNoLock() = runBlocking<Unit> {
         val taken = ConcurrentLinkedQueue<Lease>()
         (0 until 8).map { worker ->
             launch(Dispatchers.Default) {
@@ -163,8 +163,8 @@ class CoroutineLockClientTest {
     }
 
     @Test
-    @DisplayName("A3: what withTimeout ends leaves no lock")
-    fun timeout() = runBlocking<Unit> {
+    @DisplayName("A3: work that withTimeout ends leaves no lock")
+    fun aTimeoutLeavesNoLock() = runBlocking<Unit> {
         assertThrows<TimeoutCancellationException> {
             runBlocking { withTimeout(50) { locks.withLock(request) { awaitCancellation() } } }
         }
@@ -172,8 +172,8 @@ class CoroutineLockClientTest {
     }
 
     @Test
-    @DisplayName("B7: a loss cancels the work, and is its failure")
-    fun lost() = runBlocking<Unit> {
+    @DisplayName("B7: a loss cancels the work, and the call fails with the loss")
+    fun aLossCancelsTheWork() = runBlocking<Unit> {
         val cancelled = CompletableDeferred<Unit>()
         val loss = assertThrows<LeaseLostException> {
             runBlocking {
@@ -192,8 +192,8 @@ class CoroutineLockClientTest {
     }
 
     @Test
-    @DisplayName("C4: a flow holds the lock until its last value has been collected, or its collector has enough")
-    fun flows() = runBlocking<Unit> {
+    @DisplayName("C4: a flow holds the lock until its last value is collected, or its collector stops")
+    fun aFlowHoldsTheLockWhileItIsCollected() = runBlocking<Unit> {
         val seen = mutableListOf<Boolean>()
         val flow = locks.withLockMany(request) { lease ->
             flow {
