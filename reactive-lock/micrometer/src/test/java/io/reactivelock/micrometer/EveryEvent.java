@@ -13,11 +13,11 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Lets a lock and a guard do what is counted, so that all meters are there. */
+/** Triggers events of a lock and a guard, so that all meters are registered. */
 final class EveryEvent {
     private EveryEvent() {}
 
-    static void tell(MeterRegistry registry) {
+    static void trigger(MeterRegistry registry) {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         InMemoryLockBackend backend = InMemoryLockBackend.create(time);
         LockClient locks = LockClient.create(

@@ -39,7 +39,7 @@ class FencingGuardMetricsTest {
     }
 
     @Test
-    void tellsAnUnknownOutcomeFromOtherFailures() {
+    void countsFailuresByKind() {
         FencingGuardObserver guard = FencingGuardMetrics.create(registry);
         guard.failed(new FencingGuardException(FencingGuardException.Kind.UNKNOWN, "no reply", null));
         guard.failed(new FencingGuardException(FencingGuardException.Kind.TRANSIENT, "deadlock", null));
@@ -51,7 +51,7 @@ class FencingGuardMetricsTest {
     }
 
     @Test
-    void countsByResourceWhereThatIsAsked() {
+    void countsByResourceNameOnRequest() {
         FencingGuardMetrics.withResourceNames(registry).refused(new StaleTokenException("order:2", 6, 7, null));
 
         assertThat(count("fencing.guard.stale", "resource", "order:2")).isOne();

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What is documented, in the enum and on the page, and what is emitted. */
+/** Compares the emitted meters with their documentation, in the enum and on the page. */
 class LockMeterDocumentationTest {
     private static final Path PAGE = Path.of("../../docs/observability.md");
     private static final Pattern ROW = Pattern.compile("^\\| `([a-z.]+)` \\| (\\w+) \\| (.*?) \\|");
@@ -32,19 +32,19 @@ class LockMeterDocumentationTest {
     private record Described(String type, Set<String> tags) {}
 
     @Test
-    void theEnumListsWhatIsEmitted() {
-        EveryEvent.tell(registry);
+    void theEnumListsExactlyTheEmittedMeters() {
+        EveryEvent.trigger(registry);
 
         assertThat(emitted()).isEqualTo(documented());
     }
 
     @Test
-    void thePageListsWhatIsEmitted() throws IOException {
-        EveryEvent.tell(registry);
+    void thePageListsExactlyTheEmittedMeters() throws IOException {
+        EveryEvent.trigger(registry);
         Map<String, Set<String>> values = new TreeMap<>();
         for (Meter meter : registry.getMeters()) {
             for (Tag tag : meter.getId().getTags()) {
-                // of these there is one for each group, and one group was used
+                // these tags have one value per group, so the page cannot list their values
                 if (!Set.of("lock", "resource", "consumer").contains(tag.getKey())) {
                     values.computeIfAbsent(meter.getId().getName() + " " + tag.getKey(), unseen -> new TreeSet<>())
                             .add(tag.getValue());

@@ -90,7 +90,7 @@ class LockMetricsTest {
     }
 
     @Test
-    void countsWhoHoldsAndWhoWaits() {
+    void gaugesHeldLeasesAndWaiters() {
         acquire(locks);
         assertThat(gauge("reactive.lock.held")).isOne();
         Disposable second = acquire(locks);
@@ -108,7 +108,7 @@ class LockMetricsTest {
     }
 
     @Test
-    void tellsHandOffsInsideTheClientFromThoseOfTheBackend() {
+    void countsLocalAndBackendHandOffsSeparately() {
         acquire(locks);
         acquire(locks);
         acquire(locks);
@@ -126,7 +126,7 @@ class LockMetricsTest {
     }
 
     @Test
-    void tellsHowAnAcquireEndsWithoutALease() {
+    void timesBusyTimedOutAndFailedAcquires() {
         acquire(locks);
         LockClient other = client(metrics);
         other.tryAcquire(REQUEST).subscribe(leases::add);
@@ -146,7 +146,7 @@ class LockMetricsTest {
     }
 
     @Test
-    void countsLossesByReasonAndTheRenewalsBefore() {
+    void countsLossesByReasonAndRenewalsByOutcome() {
         acquire(locks);
         time.advanceTimeBy(ofSeconds(10));
         assertThat(count("reactive.lock.renewals", "outcome", "renewed")).isOne();
@@ -167,7 +167,7 @@ class LockMetricsTest {
     }
 
     @Test
-    void aDroppedLeaseIsAnOutcomeOfItsOwn() {
+    void aDroppedLeaseHasItsOwnOutcome() {
         acquire(locks);
         Lease lease = leases.get(0);
         metrics.leaseDropped(lease);
@@ -182,7 +182,7 @@ class LockMetricsTest {
     }
 
     @Test
-    void aTagHasTheGroupAndTheNameOnlyWhereItIsAsked() {
+    void tagsWithTheGroupUnlessNamesAreRequested() {
         acquire(locks);
         assertThat(lockTags()).containsOnly("order");
 
@@ -202,7 +202,7 @@ class LockMetricsTest {
     }
 
     @Test
-    void allMetersOfAGroupAreThereFromItsFirstEvent() {
+    void registersAllMetersOfAGroupAtItsFirstEvent() {
         acquire(locks);
         int meters = registry.getMeters().size();
         for (LeaseLoss.Reason reason : LeaseLoss.Reason.values()) {

@@ -57,7 +57,7 @@ class LockObservationsTest {
     private final TestObservationRegistry registry = TestObservationRegistry.create();
     private final List<Lease> dropped = new CopyOnWriteArrayList<>();
     private final LockClient plain = LockClient.create(
-            new LookingBackend(), LockClientOptions.defaults().scheduler(time).observer(new LockObserver() {
+            new ContextRecordingBackend(), LockClientOptions.defaults().scheduler(time).observer(new LockObserver() {
                 @Override
                 public void leaseDropped(Lease lease) {
                     dropped.add(lease);
@@ -66,9 +66,9 @@ class LockObservationsTest {
     private final LockClient locks = LockObservations.observe(plain, registry);
     private final Observation request = Observation.start("request", registry);
 
-    /** Sees in what Context it is asked. */
-    private final class LookingBackend extends DelegatingLockBackend {
-        LookingBackend() {
+    /** Records the Reactor Context of each attempt. */
+    private final class ContextRecordingBackend extends DelegatingLockBackend {
+        ContextRecordingBackend() {
             super(server.withoutQueue());
         }
 
@@ -91,7 +91,7 @@ class LockObservationsTest {
         return call.contextWrite(context -> context.put(KEY, request));
     }
 
-    /** Observes something inside, as a database driver does. */
+    /** Starts a nested observation, as a database driver does. */
     private Mono<String> query(String name) {
         return Mono.deferContextual(context -> Mono.fromSupplier(() -> {
             Observation query = Observation.createNotStarted(name, registry)
@@ -138,7 +138,7 @@ class LockObservationsTest {
                 : context.getParentObservation().getContextView();
     }
 
-    private void isStopped(String name) {
+    private void assertStopped(String name) {
         TestObservationRegistryAssert.then(registry)
                 .forAllObservationsWithNameEqualTo(name, context -> {})
                 .hasObservationWithNameEqualTo(name)
@@ -146,7 +146,7 @@ class LockObservationsTest {
                 .hasBeenStopped();
     }
 
-    /** The four that differ in what they return. */
+    /** The scoped forms of the client, which differ in their return type. */
     enum Scoped {
         WITH_LOCK {
             @Override
@@ -172,7 +172,7 @@ class LockObservationsTest {
 
     @ParameterizedTest
     @EnumSource
-    void waitingAndHoldingAreParentsOfWhatIsInside(Scoped form) {
+    void acquireAndHoldAreTheParentsOfNestedObservations(Scoped form) {
         AtomicReference<Lease> held = new AtomicReference<>();
         Flux<String> call = form.call(locks, REQUEST, lease -> {
                     held.set(lease);
@@ -202,8 +202,8 @@ class LockObservationsTest {
         assertThat(hold.getContextualName()).isEqualTo("hold order");
         assertThat(acquire.getError()).isNull();
         assertThat(hold.getError()).isNull();
-        isStopped(ACQUIRE);
-        isStopped(HOLD);
+        assertStopped(ACQUIRE);
+        assertStopped(HOLD);
     }
 
     @ParameterizedTest
@@ -216,7 +216,7 @@ class LockObservationsTest {
         assertThat(only(ACQUIRE).getError()).isNull();
         assertThat(only(HOLD).getError()).isSameAs(soldOut);
         assertThat(outcome(only(HOLD))).isEqualTo("released");
-        isStopped(HOLD);
+        assertStopped(HOLD);
     }
 
     @ParameterizedTest
@@ -228,7 +228,7 @@ class LockObservationsTest {
                 .verifyErrorMessage("sold out");
 
         assertThat(only(HOLD).getError()).hasMessage("sold out");
-        isStopped(HOLD);
+        assertStopped(HOLD);
     }
 
     @ParameterizedTest
@@ -242,7 +242,7 @@ class LockObservationsTest {
         assertThat(error.get()).isInstanceOf(LeaseLostException.class);
         assertThat(outcome(only(HOLD))).isEqualTo("lost");
         assertThat(only(HOLD).getError()).isInstanceOf(LeaseLostException.class);
-        isStopped(HOLD);
+        assertStopped(HOLD);
     }
 
     @ParameterizedTest
@@ -254,7 +254,7 @@ class LockObservationsTest {
 
         assertThat(outcome(only(HOLD))).isEqualTo("released");
         assertThat(only(HOLD).getError()).isNull();
-        isStopped(HOLD);
+        assertStopped(HOLD);
     }
 
     @Test
@@ -270,11 +270,11 @@ class LockObservationsTest {
         assertThat(value(only(ACQUIRE), LockObservationDocumentation.HighKey.LOCK_TOKEN))
                 .isEqualTo("none");
         assertThat(all(HOLD)).isEmpty();
-        isStopped(ACQUIRE);
+        assertStopped(ACQUIRE);
     }
 
     @Test
-    void aCancelWhileItWaitsIsAnOutcome() {
+    void aCancelDuringTheWaitIsAnOutcome() {
         plain.acquire(REQUEST).subscribe();
         Disposable call = locks.withLock(REQUEST, lease -> Mono.just("done")).subscribe();
         assertThat(outcome(only(ACQUIRE))).isEqualTo("unknown");
@@ -282,7 +282,7 @@ class LockObservationsTest {
 
         assertThat(outcome(only(ACQUIRE))).isEqualTo("cancelled");
         assertThat(all(HOLD)).isEmpty();
-        isStopped(ACQUIRE);
+        assertStopped(ACQUIRE);
     }
 
     @Test
@@ -295,7 +295,7 @@ class LockObservationsTest {
         assertThat(error.get()).isInstanceOf(LockTimeoutException.class);
         assertThat(outcome(only(ACQUIRE))).isEqualTo("timeout");
         assertThat(only(ACQUIRE).getError()).isSameAs(error.get());
-        isStopped(ACQUIRE);
+        assertStopped(ACQUIRE);
     }
 
     @Test
@@ -331,7 +331,7 @@ class LockObservationsTest {
 
         got(lease).release().subscribe();
         assertThat(outcome(only(HOLD))).isEqualTo("released");
-        isStopped(HOLD);
+        assertStopped(HOLD);
     }
 
     @Test
@@ -343,9 +343,9 @@ class LockObservationsTest {
         assertThat(outcome(only(HOLD))).isEqualTo("lost");
     }
 
-    /** An observation must not keep alive what the client has to find unreachable. (C9) */
+    /** An observation must not keep a dropped lease reachable, or the client could not detect it. (C9) */
     @Test
-    void aLeaseThatIsDroppedIsFoundAllTheSame() {
+    void anObservedLeaseIsStillDetectedAsDropped() {
         WeakReference<Lease> lease = new WeakReference<>(acquired());
         for (int i = 0; i < 200 && lease.get() != null; i++) {
             System.gc();
@@ -381,7 +381,7 @@ class LockObservationsTest {
         assertThat(parent(only(HOLD))).isEqualTo(request.getContextView());
     }
 
-    /** A lease comes on whatever thread, whose current observation is someone else's. */
+    /** A lease can arrive on any thread, and that thread's current observation belongs to another request. */
     @Test
     void theCurrentObservationOfTheThreadThatGrantsIsNoParent() {
         AtomicReference<Lease> first = new AtomicReference<>();
@@ -397,7 +397,7 @@ class LockObservationsTest {
     }
 
     @Test
-    void aRegistryThatIsNoneGivesTheClientBack() {
+    void aNoOpRegistryLeavesTheClientUndecorated() {
         assertThat(LockObservations.observe(plain, ObservationRegistry.NOOP)).isSameAs(plain);
     }
 
@@ -421,7 +421,7 @@ class LockObservationsTest {
     }
 
     @Test
-    void anObservationThatIsNotWantedLeavesItsPlaceToTheOneAroundIt() {
+    void aSuppressedObservationPassesItsParentOn() {
         registry.observationConfig().observationPredicate((name, context) -> !name.equals(HOLD));
         Mono<String> call = locks.withLock(REQUEST, lease -> query("select"));
         StepVerifier.create(inRequest(call)).expectNext("select").verifyComplete();
@@ -462,7 +462,7 @@ class LockObservationsTest {
     }
 
     @Test
-    void aConventionOfTheUserIsAsked() {
+    void usesACustomConvention() {
         LockClient named = LockObservations.observe(plain, registry, new LockObservationConvention() {
             @Override
             public String getName() {
@@ -486,7 +486,7 @@ class LockObservationsTest {
     }
 
     @Test
-    void whatIsDocumentedIsEmittedAndNothingElse() {
+    void emitsExactlyTheDocumentedKeys() {
         StepVerifier.create(locks.withLock(REQUEST, lease -> Mono.just("done")))
                 .expectNext("done")
                 .verifyComplete();
@@ -504,9 +504,9 @@ class LockObservationsTest {
         return Stream.of(names).map(KeyName::asString).toList();
     }
 
-    /** As without observations: not when it is subscribed to. */
+    /** Bad arguments fail at call time, not on subscription, as they do without observations. */
     @Test
-    @SuppressWarnings("NullAway") // on purpose
+    @SuppressWarnings("NullAway") // passes null on purpose
     void badArgumentsThrowAtCallTime() {
         assertThatThrownBy(() -> locks.withLock(REQUEST, null)).isInstanceOf(NullPointerException.class);
         assertThatThrownBy(() -> locks.acquire(null)).isInstanceOf(NullPointerException.class);

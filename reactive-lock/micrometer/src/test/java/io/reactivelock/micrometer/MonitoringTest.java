@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Compares the expressions of the dashboard and the alerts with what Prometheus gets. */
+/** Compares the expressions of the dashboard and the alerts with the series that Prometheus scrapes. */
 @DisplayName("The dashboard and the alerts")
 class MonitoringTest {
     private static final Path FOLDER = Path.of("../../docs/monitoring");
@@ -38,16 +38,16 @@ class MonitoringTest {
     private static final Pattern GROUPING = Pattern.compile("by \\(([^)]*)\\)");
     private static final Pattern ALERT_EXPRESSION = Pattern.compile("^ +expr: (.*)$", Pattern.MULTILINE);
 
-    /** What Prometheus adds to each sample that it scrapes. */
+    /** The labels that Prometheus adds to each scraped sample. */
     private static final Set<String> LABELS_OF_THE_SERVER = Set.of("job", "instance");
 
-    /** By name of a series, the values of each of its labels. */
+    /** The values of each label, by series name. */
     private static final Map<String, Map<String, Set<String>>> SERIES = new TreeMap<>();
 
     @BeforeAll
     static void scrape() {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        EveryEvent.tell(registry);
+        EveryEvent.trigger(registry);
         SAMPLE.matcher(registry.scrape()).results().forEach(sample -> {
             Map<String, Set<String>> labels = SERIES.computeIfAbsent(sample.group(1), unseen -> new TreeMap<>());
             if (sample.group(2) != null) {
@@ -83,7 +83,7 @@ class MonitoringTest {
                 .toList();
     }
 
-    /** What in an expression Prometheus would find nothing for. */
+    /** Returns the series, labels and values in an expression that do not exist. */
     private static List<String> unknown(String expression) {
         List<String> unknown = new ArrayList<>();
         Set<String> labelsOfAll = new TreeSet<>(LABELS_OF_THE_SERVER);
@@ -119,8 +119,8 @@ class MonitoringTest {
     }
 
     @Test
-    @DisplayName("ask for series, labels and values that are there")
-    void askForWhatIsThere() throws IOException {
+    @DisplayName("query only series, labels and values that exist")
+    void queryOnlyExistingSeries() throws IOException {
         List<String> expressions = new ArrayList<>(dashboardExpressions());
         expressions.addAll(alertExpressions());
 
@@ -131,11 +131,11 @@ class MonitoringTest {
     }
 
     @Test
-    @DisplayName("would be found to ask for what is not there")
-    void areSeenToAskForMore() {
+    @DisplayName("control: an unknown series, label or value is detected")
+    void detectsAnUnknownSeriesLabelOrValue() {
         assertThat(unknown(
-                        "sum by (job, shop) (rate(reactive_lock_lost_total{reason=\"stolen|taken\",who=\"a\"}[5m]))"))
-                .containsExactly("value stolen of reason", "label who of reactive_lock_lost_total", "label shop");
+                        "sum by (job, shop) (rate(reactive_lock_lost_total{reason=\"stolen|taken\",owner=\"a\"}[5m]))"))
+                .containsExactly("value stolen of reason", "label owner of reactive_lock_lost_total", "label shop");
         assertThat(unknown("reactive_lock_lost")).containsExactly("series reactive_lock_lost");
     }
 
@@ -156,7 +156,7 @@ class MonitoringTest {
 
     @Test
     @DisplayName("warn of long waits, lost leases and refused writes")
-    void warnOfThreeThings() throws IOException {
+    void warnOfLongWaitsLostLeasesAndRefusedWrites() throws IOException {
         assertThat(alertExpressions()).hasSize(3);
         assertThat(Files.readString(ALERTS))
                 .contains("ReactiveLockWaitTooLong", "ReactiveLockLeaseLost", "FencingGuardStaleWrite");
