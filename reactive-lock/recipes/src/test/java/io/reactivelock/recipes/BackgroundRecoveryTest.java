@@ -36,9 +36,12 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** What administrators, migrations and failovers do to a running application, and repair after it has lost its leases. */
+/**
+ * Applies the faults that administrators, migrations and failovers cause, and repairs each after the application has
+ * lost its leases.
+ */
 @Tag("nightly")
-@DisplayName("G9: an election and a schedule go on after")
+@DisplayName("G9: an election and a schedule recover after")
 class BackgroundRecoveryTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -49,7 +52,10 @@ class BackgroundRecoveryTest {
                 .block(PATIENCE);
     }
 
-    /** Both work, lose their store for longer than their leases, ask it in vain, and work again once it is repaired. */
+    /**
+     * Starts an election and a job, breaks their store for longer than a lease, and asserts that both run after the
+     * repair.
+     */
     private static void survives(LockBackend backend, Runnable fault, Runnable repair) {
         FaultyLockBackend counted = FaultyLockBackend.around(backend, Schedulers.parallel());
         LockClient locks = LockClient.create(
@@ -120,13 +126,13 @@ class BackgroundRecoveryTest {
 
         @Test
         @DisplayName("a refused login")
-        void refusedLogin() {
+        void recoversFromARefusedLogin() {
             survives("ALTER ROLE shop NOLOGIN; " + END_SESSIONS, "ALTER ROLE shop LOGIN");
         }
 
         @Test
         @DisplayName("missing tables and functions")
-        void missingTables() {
+        void recoversFromMissingTables() {
             BackgroundRecoveryTest.survives(
                     backend("shop"),
                     () -> run("DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT ALL ON SCHEMA public TO PUBLIC"),
@@ -135,15 +141,15 @@ class BackgroundRecoveryTest {
 
         @Test
         @DisplayName("a failover to a server that is read-only at first")
-        void readOnly() {
+        void recoversFromAReadOnlyServer() {
             survives(
                     "ALTER ROLE shop SET default_transaction_read_only = on; " + END_SESSIONS,
                     "ALTER ROLE shop RESET default_transaction_read_only; " + END_SESSIONS);
         }
 
         @Test
-        @DisplayName("an error that nobody knows")
-        void unknownState() {
+        @DisplayName("an unknown SQLSTATE")
+        void recoversFromAnUnknownSqlState() {
             run("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS"
                     + " $$BEGIN RAISE 'unheard of' USING ERRCODE = 'ZZ999'; END$$");
             survives(
@@ -189,7 +195,7 @@ class BackgroundRecoveryTest {
 
         @Test
         @DisplayName("a refused login")
-        void refusedLogin() {
+        void recoversFromARefusedLogin() {
             survives(
                     () -> {
                         admin.aclSetuser("shop", AclSetuserArgs.Builder.off());
@@ -200,7 +206,7 @@ class BackgroundRecoveryTest {
 
         @Test
         @DisplayName("a missing right")
-        void missingRight() {
+        void recoversFromAMissingPermission() {
             survives(
                     () -> admin.aclSetuser(
                             "shop",
@@ -211,10 +217,10 @@ class BackgroundRecoveryTest {
 
         @Test
         @DisplayName("a failover to a replica that becomes the master late")
-        void replica() {
+        void recoversFromALatePromotion() {
             survives(
                     () -> {
-                        admin.replicaof(server.host(), server.port()); // which waits for itself
+                        admin.replicaof(server.host(), server.port()); // a replica of itself never syncs
                         endConnections();
                     },
                     admin::replicaofNoOne);

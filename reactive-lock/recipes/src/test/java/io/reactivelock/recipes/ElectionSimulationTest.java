@@ -21,8 +21,8 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * An election under virtual time, with lost and late replies, refusals, a server that loses its data, and processes that stand still.
- * A leader writes to a store with a fence; what the store accepts shows who led.
+ * Simulates an election in virtual time, with lost and late replies, refusals, data loss and paused processes. Each
+ * leader writes to a fenced store, so the accepted writes show the order of the terms.
  */
 @DisplayName("A simulated election")
 class ElectionSimulationTest {
@@ -30,14 +30,14 @@ class ElectionSimulationTest {
     private static final Duration STEP = Duration.ofMillis(50);
     private static final int STEPS = 1_200;
 
-    /** How many writes of leaders whose time was over the store has refused, in all runs with pauses. */
+    /** Counts the stale leaders' writes that the store has refused, over all runs with pauses. */
     private static final AtomicInteger STALE = new AtomicInteger();
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
     private final FencedStore store = new FencedStore();
 
-    /** One process that takes part. */
+    /** One candidate process. */
     private final class Instance {
         final SimulatedProcess process = new SimulatedProcess(server, time);
         int working;
@@ -61,7 +61,7 @@ class ElectionSimulationTest {
     }
 
     @AfterAll
-    static void thereWasSomethingToDecide() {
+    static void someStaleWritesWereRefused() {
         assertThat(STALE).hasPositiveValue();
     }
 
@@ -71,7 +71,7 @@ class ElectionSimulationTest {
                 .toList();
     }
 
-    /** All is well again: somebody leads before long, and the store takes its writes. */
+    /** Heals all faults, and asserts that one instance soon leads and that the store accepts its writes. */
     private void expectALeader(List<Instance> instances) {
         instances.forEach(instance -> instance.process.heal());
         time.advanceTimeBy(Duration.ofSeconds(15));
@@ -83,8 +83,8 @@ class ElectionSimulationTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
-    @DisplayName("I2: has one leader at a time, whatever happens to requests and replies")
-    void oneAtATime(long seed) {
+    @DisplayName("I2: has one leader at a time, despite faults in requests and replies")
+    void hasOneLeaderAtATime(long seed) {
         Random random = new Random(seed);
         List<Instance> instances = instances();
         for (int i = 0; i < STEPS; i++) {
@@ -101,12 +101,12 @@ class ElectionSimulationTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
     @DisplayName(
-            "I2, D3: where processes stand still and the server loses its data, no two terms write under one token")
-    void tokensDecide(long seed) {
+            "I2, D3: no two terms write under one token, despite pauses and data loss")
+    void noTwoTermsWriteUnderOneToken(long seed) {
         Random random = new Random(seed);
         List<Instance> instances = instances();
         for (int i = 0; i < STEPS; i++) {
-            instances.forEach(instance -> instance.process.standStill(random));
+            instances.forEach(instance -> instance.process.pauseOrResumeAtRandom(random));
             if (random.nextInt(10) == 0) {
                 instances.get(random.nextInt(3)).process.disturb(random);
             }
@@ -122,8 +122,8 @@ class ElectionSimulationTest {
     }
 
     @Test
-    @DisplayName("I2: is over within 1.2 lease times of the death of the leader")
-    void takesOver() {
+    @DisplayName("I2: has a new leader within 1.2 lease times after the leader dies")
+    void replacesADeadLeader() {
         Instance dead = new Instance("dead");
         time.advanceTimeBy(Duration.ofMillis(4_321));
         new Instance("next");

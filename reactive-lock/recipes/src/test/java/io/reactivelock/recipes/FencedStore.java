@@ -4,7 +4,7 @@ import io.reactivelock.FencingToken;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The guard of a simulation: strict for a new holder, as the real one is. */
+/** The guard of a simulation. Like the real guard, it refuses an equal token from another holder. */
 final class FencedStore {
     final List<FencingToken> accepted = new ArrayList<>();
     int refused;

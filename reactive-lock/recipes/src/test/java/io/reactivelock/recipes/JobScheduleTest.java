@@ -34,7 +34,7 @@ class JobScheduleTest {
     private final LockRequest terms = LockRequest.of("report");
     private final LockClient locks = client();
 
-    /** The minutes at which it ran. */
+    /** The minutes at which the job ran. */
     private final List<Long> runs = new ArrayList<>();
 
     private LockClient client() {
@@ -50,7 +50,7 @@ class JobScheduleTest {
     }
 
     @Test
-    @DisplayName("I6: runs once at each full interval, whenever its instances were started")
+    @DisplayName("I6: runs once at each full interval, regardless of when its instances started")
     void runsOnceOnTheHour() {
         time.advanceTimeBy(Duration.ofMinutes(17));
         job(locks).every(HOUR, lease -> run()).subscribe();
@@ -65,7 +65,7 @@ class JobScheduleTest {
 
     @Test
     @DisplayName("G9: survives a failure of its work, and of its locks")
-    void survivesFailures() {
+    void survivesFailuresOfItsWorkAndItsLocks() {
         job(locks).every(HOUR, lease -> run().then(failure())).subscribe();
         time.advanceTimeBy(HOUR.multipliedBy(2));
         assertThat(runs).hasSize(2);
@@ -80,8 +80,8 @@ class JobScheduleTest {
     }
 
     @Test
-    @DisplayName("asks again for the wait time while its locks cannot be reached, and then says so")
-    void outlivesShortFailures() {
+    @DisplayName("retries for the wait time while its locks are unreachable, and then fails")
+    void retriesAnOutageForTheWaitTime() {
         AtomicReference<Throwable> end = new AtomicReference<>();
         time.advanceTimeBy(HOUR); // the wait counts from the subscription, not from the clock's origin
         network.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.TRANSIENT));
@@ -98,7 +98,7 @@ class JobScheduleTest {
         assertThat(runs).hasSize(1);
     }
 
-    /** Thrown, as by work that fails before it returns anything. */
+    /** Returns work that fails by throwing. */
     private static Mono<Void> failure() {
         return Mono.fromRunnable(() -> {
             throw new IllegalStateException("as planned");
@@ -107,7 +107,7 @@ class JobScheduleTest {
 
     @Test
     @DisplayName("neither overlaps nor catches up on the times that a long run has missed")
-    void leavesOutWhatALongRunMisses() {
+    void skipsTheTimesThatALongRunMisses() {
         job(locks)
                 .every(HOUR, lease -> run().then(Mono.delay(Duration.ofMinutes(150), time)))
                 .subscribe();
@@ -127,7 +127,7 @@ class JobScheduleTest {
 
     @Test
     @DisplayName("I7: accepts intervals from 1 ms to 365 days")
-    void acceptsIntervals() {
+    void acceptsIntervalsFromOneMillisecondToAYear() {
         assertThatNoException().isThrownBy(() -> JobSchedule.of(time, Duration.ofMillis(1)));
         assertThatNoException().isThrownBy(() -> JobSchedule.of(time, Duration.ofDays(365)));
     }
@@ -144,8 +144,8 @@ class JobScheduleTest {
     }
 
     @Test
-    @DisplayName("I7: is refused at call time where its interval is out of bounds, or not above the shortest hold")
-    void refusesIntervals() {
+    @DisplayName("I7: rejects an interval that is out of range, or not above the minimum hold, at call time")
+    void rejectsAnInvalidInterval() {
         for (Duration wrong : List.of(Duration.ZERO, HOUR.negated(), Duration.ofSeconds(Long.MAX_VALUE))) {
             assertThatThrownBy(() -> job(locks).every(wrong, lease -> run()))
                     .isInstanceOf(IllegalArgumentException.class)

@@ -20,9 +20,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** What an election has to do, on any backend. */
+/** The rules of leader election, on any backend. */
 interface LeaderElectionContract extends RecipeContract {
-    /** One that takes part, and the terms that it got. */
+    /** One candidate and the terms that it has won. */
     final class Candidate {
         final Queue<Lease> terms = new ConcurrentLinkedQueue<>();
         private final Sinks.One<Lease> failure = Sinks.one();
@@ -48,7 +48,7 @@ interface LeaderElectionContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I2: one leads at a time; who steps down comes after the others, and each term has a higher token")
+    @DisplayName("I2: candidates lead in turn; a leader that steps down queues last, and each term has a higher token")
     default void leadsInTurn() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockRequest request = scene.request("a");
@@ -57,7 +57,7 @@ interface LeaderElectionContract extends RecipeContract {
             Candidate two = new Candidate(LeaderElection.create(scene.second, "two"), request);
             assertThat(two.terms).isEmpty();
 
-            // it may lead again before the other one has asked for the first time
+            // the first candidate may win again before the second has joined the queue
             Lease second = scene.until(() -> one.stepDown().then(two.term(1)), term -> true);
             assertThat(second.token().value()).isGreaterThan(first.token().value());
             two.campaign.dispose();
@@ -70,8 +70,8 @@ interface LeaderElectionContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I3: anybody can ask who leads, and since when; nobody does after the leader has stepped down")
-    default void tellsWhoLeads() {
+    @DisplayName("I3: any client can query the leader, and gets no result after the leader has stepped down")
+    default void reportsTheCurrentLeader() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockRequest request = scene.request("a");
             LeaderElection onlooker = LeaderElection.create(scene.second, "two");
@@ -90,8 +90,9 @@ interface LeaderElectionContract extends RecipeContract {
 
     @Test
     @DisplayName(
-            "I2, B7: a loss cancels the work of that term before another leads, and then the loser campaigns again")
-    default void worksAnewAfterALoss() {
+            "I2, B7: a loss cancels the term's work before another candidate leads, and the old leader "
+                    + "campaigns again")
+    default void cancelsTheWorkOnALossAndCampaignsAgain() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockRequest request = scene.request("a")
                     .leaseTime(leaseTime().multipliedBy(2))
@@ -127,8 +128,8 @@ interface LeaderElectionContract extends RecipeContract {
 
     @Test
     @DisplayName(
-            "I2: what the work fails with ends the term and the result, also where it is the failure of another lock")
-    default void endsWithItsWork() {
+            "I2: an error of the work ends the term and the result, even if it is the failure of another lock")
+    default void theTermEndsWithItsWork() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LeaderElection election = LeaderElection.create(scene.first, "one");
             LockBackendException failure =
@@ -150,7 +151,7 @@ interface LeaderElectionContract extends RecipeContract {
 
     @Test
     @DisplayName("I2: a candidate waits for longer than its wait time")
-    default void waitsOn() {
+    default void keepsWaitingBeyondTheWaitTime() {
         try (RecipeScene scene = new RecipeScene(this)) {
             Lease held = scene.await(scene.second.acquire(scene.request("a")));
             AtomicInteger asked = new AtomicInteger();
@@ -165,7 +166,7 @@ interface LeaderElectionContract extends RecipeContract {
 
     @Test
     @DisplayName("I4, A3: a cancel at any moment leaves no leader")
-    default void leavesNoLeaderBehindACancel() {
+    default void aCancelLeavesNoLeader() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LeaderElection one = LeaderElection.create(scene.first, "one");
             LeaderElection two = LeaderElection.create(scene.second, "two");

@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** What a job has to do, on any backend. */
+/** The rules of a locked job, on any backend. */
 interface LockedJobContract extends RecipeContract {
     @Test
     @DisplayName("I6: while one instance runs the job, the others skip it")
-    default void runsOnce() {
+    default void otherInstancesSkipARunningJob() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockedJob one = LockedJob.create(scene.first, scene.request("a"), "one");
             LockedJob two = LockedJob.create(scene.second, scene.request("a"), "two");
@@ -47,8 +47,8 @@ interface LockedJobContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I6, C10: within the shortest hold nobody runs it again, though its process has ended")
-    default void keepsTheOthersOut() {
+    @DisplayName("I6, C10: no instance runs the job again within the minimum hold, even if its client has closed")
+    default void skipsTheJobDuringTheMinimumHold() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockRequest terms = scene.request("a");
             terms = terms.holdAtLeast(terms.leaseTime());
@@ -62,7 +62,7 @@ interface LockedJobContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I6: the last run tells how it ended")
+    @DisplayName("I6: the last run reports its outcome")
     default void remembersTheOutcome() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockedJob job = LockedJob.create(scene.first, scene.request("a"), "one");
@@ -98,7 +98,7 @@ interface LockedJobContract extends RecipeContract {
 
     @Test
     @DisplayName("I4, A3: a cancel at any moment leaves no lock")
-    default void leavesNoJobBehindACancel() {
+    default void aCancelledJobLeavesNoLock() {
         try (RecipeScene scene = new RecipeScene(this)) {
             AtomicInteger turn = new AtomicInteger();
             scene.cancelAtAnyMoment(cancels(), () -> {

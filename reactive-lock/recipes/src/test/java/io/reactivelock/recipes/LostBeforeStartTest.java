@@ -92,17 +92,17 @@ class LostBeforeStartTest {
     }
 
     @Test
-    void afterASlowDelivery() {
+    void startsNoWorkAfterASlowDelivery() {
         assertNotStarted(withSlowDelivery().withLock(REQUEST, this::work));
     }
 
     @Test
-    void afterASlowDeliveryToAStream() {
+    void startsNoStreamAfterASlowDelivery() {
         assertNotStarted(withSlowDelivery().withLockMany(REQUEST, this::work));
     }
 
     @Test
-    void afterASlowAdvance() {
+    void startsNoWorkAfterASlowAdvance() {
         FencingGuard guard = new FencingGuard() {
             @Override
             public Mono<Void> advance(String resource, FencingToken token) {
@@ -118,12 +118,12 @@ class LostBeforeStartTest {
     }
 
     @Test
-    void afterTheSlowNoteOfAJob() {
+    void startsNoJobAfterASlowNote() {
         assertNotStarted(LockedJob.create(withSlowNote(), REQUEST, "one").skipIfHeld(this::work));
     }
 
     @Test
-    void afterTheSlowNoteOfAnElection() {
+    void campaignsAgainAfterASlowNote() {
         CompletableFuture<String> result = LeaderElection.create(withSlowNote(), "one")
                 .lead(REQUEST, this::work)
                 .single()
@@ -136,7 +136,7 @@ class LostBeforeStartTest {
     }
 
     @Test
-    void afterTheSlowAcquireOfAnotherLock() {
+    void startsNoWorkAfterTheSlowAcquireOfAnotherLock() {
         LockClient locks = new DelegatingLockClient(LockClient.create(server, options)) {
             @Override
             public <T> Mono<T> withLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> job) {

@@ -23,15 +23,15 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.util.context.Context;
 
-/** What several locks at a time have to do, on any backend. */
+/** The rules for holding several locks at once, on any backend. */
 interface MultiLockContract extends RecipeContract {
     private static MultiLock locks(RecipeScene scene, String... names) {
         return MultiLock.of(List.of(names).stream().map(scene::name).toList()).terms(scene.request("any"));
     }
 
     @Test
-    @DisplayName("I5: the work has all locks, each with its token, and then all are free")
-    default void holdsAll() {
+    @DisplayName("I5: the work holds all locks with their tokens, and all are free afterwards")
+    default void holdsAllLocksDuringTheWork() {
         try (RecipeScene scene = new RecipeScene(this)) {
             List<String> free = scene.await(locks(scene, "b", "a").withLocks(scene.first, held -> {
                 assertThat(held.isValid()).isTrue();
@@ -41,7 +41,7 @@ interface MultiLockContract extends RecipeContract {
                         .filterWhen(name ->
                                 scene.second.tryAcquire(scene.request(name)).hasElement())
                         .collectList()
-                        .contextWrite(ofWork -> Context.empty()); // as somebody else
+                        .contextWrite(ofWork -> Context.empty()); // acts as another caller
             }));
             assertThat(free).isEmpty();
             scene.awaitFree("a");
@@ -50,8 +50,8 @@ interface MultiLockContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I5: where one cannot be had by the one deadline, none is kept")
-    default void allOrNone() {
+    @DisplayName("I5: no lock is kept if one cannot be acquired by the shared deadline")
+    default void keepsNoLockIfOneTimesOut() {
         try (RecipeScene scene = new RecipeScene(this)) {
             scene.await(scene.second.acquire(scene.request("b")));
             AtomicBoolean worked = new AtomicBoolean();
@@ -70,8 +70,8 @@ interface MultiLockContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I5, B7: the loss of one cancels the work, and the others are given back")
-    default void theLossOfOneIsTheLossOfAll() {
+    @DisplayName("I5, B7: the loss of one lock cancels the work and releases the others")
+    default void oneLossCancelsTheWorkAndReleasesTheOtherLocks() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockRequest renewed = scene.request("any").renewalInterval(Duration.ofMillis(300));
             AtomicInteger signals = new AtomicInteger();
@@ -87,7 +87,7 @@ interface MultiLockContract extends RecipeContract {
             work.subscribe(value -> {}, e -> {});
             scene.takeAway(scene.await(started.asMono()));
             assertThatThrownBy(() -> scene.await(work)).isInstanceOf(LeaseLostException.class);
-            scene.until(() -> Mono.fromSupplier(signals::get), told -> told == 1);
+            scene.until(() -> Mono.fromSupplier(signals::get), losses -> losses == 1);
             scene.awaitFree("a");
             scene.awaitFree("b");
         }
@@ -95,7 +95,7 @@ interface MultiLockContract extends RecipeContract {
 
     @Test
     @DisplayName(
-            "I5: random sets of names from three clients never wait for each other for ever, and exclude each other")
+            "I5: random sets of names from three clients exclude each other and never deadlock")
     default void neverDeadlocks() {
         try (RecipeScene scene = new RecipeScene(this)) {
             List<LockClient> clients = List.of(scene.first, scene.second, scene.another());
@@ -137,7 +137,7 @@ interface MultiLockContract extends RecipeContract {
 
     @Test
     @DisplayName("I4, A3: a cancel at any moment leaves none of the locks")
-    default void leavesNoLockBehindACancel() {
+    default void aCancelLeavesNoneOfTheLocks() {
         try (RecipeScene scene = new RecipeScene(this)) {
             AtomicInteger turn = new AtomicInteger();
             scene.cancelAtAnyMoment(cancels(), () -> {

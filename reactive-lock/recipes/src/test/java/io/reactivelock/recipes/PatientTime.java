@@ -8,7 +8,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** The real time, on a machine that is busy with much else. */
+/** Real time, with timeouts that suit a busy machine. */
 final class PatientTime implements ContractTime {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 

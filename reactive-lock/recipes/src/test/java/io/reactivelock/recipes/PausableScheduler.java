@@ -7,7 +7,7 @@ import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** The threads of one process, which can be paused while the time of all others goes on. */
+/** The threads of one process, which can be paused while time goes on for all other processes. */
 final class PausableScheduler implements Scheduler {
     private final VirtualTimeScheduler time;
     private final Queue<Runnable> backlog = new ArrayDeque<>();

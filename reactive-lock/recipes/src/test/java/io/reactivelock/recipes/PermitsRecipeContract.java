@@ -18,10 +18,10 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** What permits have to do through a client, and readers and writers on them, on any backend. */
+/** The rules of permits and of read-write locks, through a client on any backend. */
 interface PermitsRecipeContract extends RecipeContract {
     @Test
-    @DisplayName("I8: three clients never have more permits than there are, and all get theirs")
+    @DisplayName("I8: three clients never hold more permits than the limit, and every request is granted")
     default void staysWithinTheLimit() {
         try (RecipeScene scene = new RecipeScene(this)) {
             List<LockClient> clients = List.of(scene.first, scene.second, scene.another());
@@ -46,8 +46,8 @@ interface PermitsRecipeContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I8, B7: a holder that loses its permits hears of it, and its work is cancelled")
-    default void tellsOfALoss() {
+    @DisplayName("I8, B7: a holder that loses its permits gets an error, and its work is cancelled")
+    default void reportsTheLossOfPermits() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockRequest request =
                     scene.request("a").permits(2, 3).renewalInterval(leaseTime().dividedBy(4));
@@ -66,8 +66,8 @@ interface PermitsRecipeContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I9: two limits of one name at a time are an error that names both")
-    default void hasOneLimit() {
+    @DisplayName("I9: a second limit for a name in use is an error that names both limits")
+    default void rejectsASecondLimitForOneName() {
         try (RecipeScene scene = new RecipeScene(this)) {
             Lease held = scene.await(scene.first.acquire(scene.request("a").permits(1, 7)));
             assertThatThrownBy(() ->
@@ -82,7 +82,7 @@ interface PermitsRecipeContract extends RecipeContract {
 
     @Test
     @DisplayName("I4, A3: a cancel at any moment leaves no permit taken")
-    default void leavesNoPermitBehindACancel() {
+    default void aCancelLeavesNoPermitTaken() {
         try (RecipeScene scene = new RecipeScene(this)) {
             AtomicInteger turn = new AtomicInteger();
             scene.cancelAtAnyMoment(cancels(), () -> {
@@ -97,7 +97,7 @@ interface PermitsRecipeContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I10: readers read together; a writer waits for them, and those who come later for the writer")
+    @DisplayName("I10: readers share the lock, a writer waits for them, and later readers wait for the writer")
     default void starvesNoWriter() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockClient one = scene.patient();
@@ -127,7 +127,7 @@ interface PermitsRecipeContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName("I10: a reader that asks to write is told that it would wait for itself")
+    @DisplayName("I10: a reader that requests the write lock fails, because it would wait for itself")
     default void refusesAnUpgrade() {
         try (RecipeScene scene = new RecipeScene(this)) {
             ReadWriteLock lock = ReadWriteLock.of(scene.request("a"));

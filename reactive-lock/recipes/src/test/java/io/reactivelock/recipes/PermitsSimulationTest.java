@@ -24,7 +24,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Permits, readers and writers under virtual time, with all that an {@link ElectionSimulationTest} does to processes and server. */
+/** Simulates permits, readers and writers in virtual time, with the faults of {@link ElectionSimulationTest}. */
 @DisplayName("Simulated permits")
 class PermitsSimulationTest {
     private static final LockRequest TERMS = LockRequest.of("a").leaseTime(Duration.ofSeconds(3));
@@ -32,7 +32,7 @@ class PermitsSimulationTest {
     private static final Duration STEP = Duration.ofMillis(50);
     private static final int STEPS = 1_200;
 
-    /** How many writes of holders whose time was over the store has refused, in all runs with pauses. */
+    /** Counts the stale holders' writes that the store has refused, over all runs with pauses. */
     private static final AtomicInteger STALE = new AtomicInteger();
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
@@ -44,11 +44,11 @@ class PermitsSimulationTest {
     private int finished;
 
     @AfterAll
-    static void thereWasSomethingToDecide() {
+    static void someStaleWritesWereRefused() {
         assertThat(STALE).hasPositiveValue();
     }
 
-    /** Holds permits again and again, and counts those that are in use. */
+    /** Acquires permits in a loop, and counts the permits in use. */
     private void use(SimulatedProcess process, Random random) {
         Flux.defer(() -> {
                     int count = 1 + random.nextInt(LIMIT);
@@ -65,7 +65,7 @@ class PermitsSimulationTest {
                 .subscribe();
     }
 
-    /** Writes again and again; the store decides. */
+    /** Writes in a loop under the write lock. The store refuses stale writes. */
     private void write(SimulatedProcess process, Random random) {
         Flux.defer(() -> process.locks.withLockMany(
                         ReadWriteLock.of(TERMS).write(),
@@ -90,8 +90,8 @@ class PermitsSimulationTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
-    @DisplayName("I8: are never more than there are, whatever happens to requests and replies, and none is lost")
-    void withinTheLimit(long seed) {
+    @DisplayName("I8: never exceed their limit and are never lost, despite faults in requests and replies")
+    void neverExceedTheLimit(long seed) {
         Random random = new Random(seed);
         processes.forEach(process -> IntStream.range(0, 3).forEach(i -> use(process, random)));
         for (int i = 0; i < STEPS; i++) {
@@ -116,12 +116,12 @@ class PermitsSimulationTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
     @DisplayName(
-            "I10, D3: where processes stand still and the server loses its data, no two writers write under one token")
-    void tokensDecide(long seed) {
+            "I10, D3: no two writers write under one token, despite pauses and data loss")
+    void noTwoWritersWriteUnderOneToken(long seed) {
         Random random = new Random(seed);
         processes.forEach(process -> write(process, random));
         for (int i = 0; i < STEPS; i++) {
-            processes.forEach(process -> process.standStill(random));
+            processes.forEach(process -> process.pauseOrResumeAtRandom(random));
             if (random.nextInt(10) == 0) {
                 processes.get(random.nextInt(3)).disturb(random);
             }

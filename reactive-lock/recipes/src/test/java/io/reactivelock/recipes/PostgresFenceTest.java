@@ -98,9 +98,8 @@ class PostgresFenceTest {
 
     @Test
     @DisplayName(
-            "a fenced purchase is three statements, of a name that is new and of one that is known; four where guard and locks have pools"
-                    + " of their own")
-    void statements() {
+            "a fenced purchase takes three statements, or four if guard and locks have separate pools")
+    void aFencedPurchaseTakesThreeStatements() {
         ConnectionPool other = counting();
         LockClient apart = LockClient.create(PostgresLockBackend.create(other, database.factory()));
 
@@ -114,7 +113,7 @@ class PostgresFenceTest {
 
     @Test
     @DisplayName("O4: after a holder was fenced off, the next grant still advances the fence in its own statement")
-    void afterFenceOff() {
+    void aGrantStillAdvancesTheFenceAfterAFenceOff() {
         // The first grant inserts the lock's row, and the others take the cheapest statement.
         for (int grant = 0; grant < 3; grant++) {
             assertThat(statementsOf(locks)).isEqualTo(3);
@@ -134,7 +133,7 @@ class PostgresFenceTest {
 
     @Test
     @DisplayName("E2: a grant does not overtake an earlier holder's write; the next holder waits for it, then reads")
-    void writeUnderWay() {
+    void theNextHolderWaitsForAWriteInFlight() {
         FencingToken earlier = get(fenced(locks.tryAcquire(REQUEST))
                 .flatMap(lease -> lease.release().thenReturn(lease.token())));
         Sinks.Empty<Void> commit = Sinks.empty();
@@ -164,7 +163,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    @DisplayName("E1, E3: with the grant, earlier tokens are refused, and its own is good for its holder alone")
+    @DisplayName("E1, E3: after the grant, earlier tokens are refused, and the new token is valid only for its holder")
     void refusesEarlierTokens() {
         Lease earlier = get(fenced(locks.tryAcquire(REQUEST)));
         earlier.release().block(PATIENCE);
@@ -186,8 +185,8 @@ class PostgresFenceTest {
 
     @Test
     @DisplayName(
-            "F10: a lease that was handed off inside the client has a token of its own, to which nobody has advanced")
-    void handedOffInside() {
+            "F10: a lease from a local hand-off has its own token, which is not yet advanced")
+    void aLocalHandOffDoesNotAdvanceTheFence() {
         LockClient client = LockClient.create(
                 PostgresLockBackend.create(pool, database.factory()),
                 LockClientOptions.defaults().localHandOff(100, Duration.ofMinutes(1)));
@@ -212,8 +211,8 @@ class PostgresFenceTest {
     }
 
     @Test
-    @DisplayName("D4: where the fence is ahead of the lock's tokens, the lock is acquired again above it")
-    void fenceAhead() {
+    @DisplayName("D4: if the fence is ahead of the lock's tokens, the lock is acquired again above it")
+    void reacquiresAboveAFenceThatIsAhead() {
         long ahead = 4_000_000_000_000_000_000L;
         guard.advance("item:1", Database.token(ahead)).block(PATIENCE);
 
@@ -226,7 +225,7 @@ class PostgresFenceTest {
 
     @Test
     @DisplayName("a grant without the guard leaves the fence alone, also inside the guard's work")
-    void unfenced() {
+    void anUnfencedGrantLeavesTheFenceAlone() {
         Lease outside = get(locks.tryAcquire(REQUEST));
         outside.release().block(PATIENCE);
 
@@ -242,8 +241,8 @@ class PostgresFenceTest {
     }
 
     @Test
-    @DisplayName("E1, E13: a holder who is refused, or cannot advance, ends with that error, and its lock is free")
-    void refusedInTheWork() {
+    @DisplayName("E1, E13: a holder that is refused or cannot advance gets that error, and its lock is released")
+    void releasesTheLockAfterAGuardError() {
         StepVerifier.create(guard.withLock(
                         locks,
                         REQUEST,
@@ -269,7 +268,7 @@ class PostgresFenceTest {
 
     @Test
     @DisplayName("E1: holders that are paused past their lease lose no update of others")
-    void noUpdateIsLost() {
+    void pausedHoldersLoseNoUpdate() {
         LockClient other = LockClient.create(PostgresLockBackend.create(pool, database.factory()));
         LockRequest request = REQUEST.leaseTime(Duration.ofMillis(300)).withoutRenewal();
         AtomicInteger written = new AtomicInteger();
@@ -289,12 +288,12 @@ class PostgresFenceTest {
         other.close().block(PATIENCE);
     }
 
-    /** As {@code withLock} of the guard asks for it. */
+    /** Acquires as the guard's {@code withLock} does. */
     private Mono<Lease> fenced(Mono<Lease> acquire) {
         return acquire.contextWrite(context -> context.put(guard.fence(), guard));
     }
 
-    /** Reads, and writes what it read plus one: at once, or when the lease is over. */
+    /** Reads the amount and writes it plus one, either at once or after the lease has expired. */
     private Mono<Void> purchase(Lease lease, boolean pauses) {
         Mono<Void> advance = lease.hasAdvanced(pool) ? Mono.empty() : guard.advance(lease.name(), lease.token());
         return advance.then(Mono.defer(this::amount))

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-@DisplayName("I7: what cannot work is refused at call time, with the rule")
+@DisplayName("I7: invalid arguments are rejected at call time, with the rule")
 class RecipeArgumentsTest {
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
 
     @Test
-    void names() {
+    void rejectsMissingDuplicateOrEmptyNames() {
         assertThatThrownBy(() -> MultiLock.of(List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("one or more");
@@ -29,14 +29,14 @@ class RecipeArgumentsTest {
     }
 
     @Test
-    void manyNames() {
+    void keepsTheMessageShortForManyNames() {
         List<String> names =
                 IntStream.range(0, 100_000).mapToObj(i -> "item:" + i / 2).toList();
         assertThatThrownBy(() -> MultiLock.of(names)).message().hasSizeLessThan(300);
     }
 
     @Test
-    void instances() {
+    void rejectsAnEmptyOrTooLongInstanceName() {
         for (String instance : List.of("a", "\u00e4".repeat(256))) {
             assertThatNoException().isThrownBy(() -> LeaderElection.create(locks, instance));
         }
@@ -50,7 +50,7 @@ class RecipeArgumentsTest {
     }
 
     @Test
-    void permits() {
+    void rejectsInvalidOrUnsupportedPermits() {
         LockRequest request = LockRequest.of("a");
         for (int[] wrong : new int[][] {{0, 8}, {9, 8}, {-1, 8}, {1, 0}}) {
             assertThatThrownBy(() -> request.permits(wrong[0], wrong[1]))
@@ -64,7 +64,7 @@ class RecipeArgumentsTest {
     }
 
     @Test
-    void leaseTimes() {
+    void rejectsALeaseTimeBeyondTheBackendsLimit() {
         LockRequest tooLong = LockRequest.of("a").leaseTime(Duration.ofDays(365));
         LockClient seconds = LockClient.create(new ShortLeases(InMemoryLockBackend.create()));
         assertThatThrownBy(() -> MultiLock.of("a").terms(tooLong).withLocks(seconds, held -> Mono.empty()))
@@ -74,7 +74,7 @@ class RecipeArgumentsTest {
     }
 
     @Test
-    void backendsWithoutNotes() {
+    void rejectsALeaderQueryOnABackendWithoutNotes() {
         LockClient silent = LockClient.create(new ShortLeases(InMemoryLockBackend.create()));
         assertThatThrownBy(() -> LeaderElection.create(silent, "one").leader(LockRequest.of("a")))
                 .isInstanceOf(IllegalStateException.class)

@@ -4,12 +4,12 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ContractTime;
 import java.time.Duration;
 
-/** What the contracts of recipes have in common: what a test class has to give. */
+/** The methods that a test class supplies to the contracts of all recipes. */
 interface RecipeContract {
     /** Returns another backend on the server under test. The contract closes it. */
     LockBackend backend();
 
-    /** Returns the time that clients and server run on. By default the real one. */
+    /** Returns the time that clients and server run on. The default is real time. */
     default ContractTime time() {
         return new PatientTime();
     }

@@ -25,7 +25,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Tests recipes whose work, notes or leases fail, on virtual time. */
+/** Tests failures of a recipe's work, notes and leases, in virtual time. */
 class RecipeFailuresTest {
     private static final LockRequest REQUEST = LockRequest.of("a");
 
@@ -53,7 +53,7 @@ class RecipeFailuresTest {
 
     @Test
     @DisplayName("I1: a job runs although its note cannot be written")
-    void notesOnlyInform() {
+    void runsAJobEvenIfItsNoteCannotBeWritten() {
         LockedJob job = jobWithNotes(Mono.error(new IllegalStateException("driver")));
         Mono<String> run = job.skipIfHeld(lease -> Mono.just("done"));
 
@@ -87,7 +87,7 @@ class RecipeFailuresTest {
 
     @Test
     @DisplayName("G11: under onErrorContinue, a job and an election end with the failure of their work")
-    void failedWorkUnderOnErrorContinue() {
+    void reportsFailedWorkUnderOnErrorContinue() {
         IllegalStateException failure = new IllegalStateException("as planned");
         Mono<Object> job = LockedJob.create(locks, REQUEST, "one").skipIfHeld(lease -> Mono.error(failure));
         Mono<Object> election = LeaderElection.create(locks, "one")
@@ -116,7 +116,7 @@ class RecipeFailuresTest {
 
     @Test
     @DisplayName("G11: under onErrorContinue, an unreadable note is an error, not an absent note")
-    void unreadableNoteUnderOnErrorContinue() {
+    void reportsAnUnreadableNoteUnderOnErrorContinue() {
         Mono<LockNote> malformed = Mono.just("high").map(token -> new LockNote(Long.parseLong(token), EPOCH, ""));
         Mono<LockNote> unknownOutcome = Mono.just(new LockNote(1, EPOCH, "POSTPONED 0 one"));
 

@@ -25,7 +25,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** Instances of an application on one server, the first of them behind a network that a test can disturb. */
+/** Several clients of one server. The first is behind a network that a test can disturb. */
 final class RecipeScene implements AutoCloseable {
     private static final Duration LONG = Duration.ofMinutes(5);
 
@@ -52,7 +52,7 @@ final class RecipeScene implements AutoCloseable {
         return open(source.backend());
     }
 
-    /** One whose waiters keep their places, however long the machine stands still: they rest on signals. */
+    /** Returns a client whose waiters rely on signals, so they keep their places even if the machine stalls. */
     LockClient patient() {
         return open(source.backend(), Duration.ofMinutes(1));
     }
@@ -67,12 +67,12 @@ final class RecipeScene implements AutoCloseable {
         return client;
     }
 
-    /** A lock of this test alone. */
+    /** Returns a lock name that only this test uses. */
     String name(String name) {
         return test + ":" + name;
     }
 
-    /** A request whose lease ends after the test. */
+    /** Returns a request for a lease that outlasts the test. */
     LockRequest request(String name) {
         return LockRequest.of(name(name)).leaseTime(LONG).waitTime(LONG);
     }
@@ -85,7 +85,7 @@ final class RecipeScene implements AutoCloseable {
         time.await(value.then(Mono.just(true)));
     }
 
-    /** Waits for a value that fits. */
+    /** Polls until a value matches. */
     <T> T until(Supplier<Mono<T>> ask, Predicate<T> fits) {
         return await(Mono.defer(ask)
                 .filter(fits)
@@ -103,12 +103,12 @@ final class RecipeScene implements AutoCloseable {
                 .isTrue();
     }
 
-    /** Waits until the lock is free: given back, for its lease is longer than the wait. */
+    /** Waits until the lock is free. Its lease outlasts the wait, so this proves a release. */
     void awaitFree(String name) {
         awaitFree(observer, name, Permits.LOCK);
     }
 
-    /** The same for each permit of a name. */
+    /** Waits until all permits of a name are free. */
     void awaitAllPermits(String name, int limit) {
         awaitFree(permits(), name, new Permits(limit, limit));
     }
@@ -125,7 +125,7 @@ final class RecipeScene implements AutoCloseable {
         assertThat(await(backend.release(name(name), holder))).isTrue();
     }
 
-    /** Subscribes again and again, and cancels each at any moment. */
+    /** Subscribes many times, and cancels each subscription at a random moment. */
     void cancelAtAnyMoment(int times, Supplier<Flux<?>> recipe) {
         Flux.range(0, times)
                 .flatMap(

@@ -46,7 +46,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Each recipe on each backend. */
+/** Runs the contract of each recipe on each backend. */
 class RecipesTest {
     interface AllRecipes extends LeaderElectionContract, MultiLockContract, LockedJobContract, PermitsRecipeContract {}
 
@@ -66,8 +66,8 @@ class RecipesTest {
         }
 
         @Test
-        @DisplayName("I5: the wait time is that of all locks together")
-        void oneDeadlineForAll() {
+        @DisplayName("I5: all locks share one wait time")
+        void allLocksShareOneDeadline() {
             LockClient others = LockClient.create(server, time().options());
             time().await(others.acquire(LockRequest.of("a").maxHold(Duration.ofSeconds(3))));
             time().await(others.acquire(LockRequest.of("b")));
@@ -82,7 +82,8 @@ class RecipesTest {
 
         @Test
         @DisplayName(
-                "I2, B9: a write that the guard refuses when the term is over is a loss, and no failure of the work")
+                "I2, B9: a write that is refused after the term has ended counts as a loss, not as a "
+                        + "failure of the work")
         void aLateRefusalIsALoss() {
             PausableScheduler threads = new PausableScheduler(scheduler);
             LockClient locks =
@@ -108,7 +109,7 @@ class RecipesTest {
 
         @Test
         @DisplayName(
-                "I2, G9: a refused login or a missing table ends no candidacy, and is asked about ever more rarely")
+                "I2, G9: a candidate survives a refused login or a missing table, and retries with back-off")
         void campaignsAfterRefusals() {
             FaultyLockBackend network = FaultyLockBackend.around(server, scheduler);
             LeaderElection election = LeaderElection.create(LockClient.create(network, time().options()), "one");
@@ -126,8 +127,8 @@ class RecipesTest {
         }
 
         @Test
-        @DisplayName("I6: once the shortest hold is over, the job runs again")
-        void runsAgain() {
+        @DisplayName("I6: the job runs again after the minimum hold")
+        void runsTheJobAgainAfterTheMinimumHold() {
             LockRequest terms = LockRequest.of("a").holdAtLeast(Duration.ofSeconds(20));
             LockedJob job = LockedJob.create(LockClient.create(server, time().options()), terms, "one");
             assertThat(time().await(job.skipIfHeld(lease -> Mono.just(true)).hasElement()))
@@ -245,8 +246,8 @@ class RecipesTest {
         }
 
         @Test
-        @DisplayName("I5, E15: a guard checks the tokens of all locks at once, and refuses those of earlier holders")
-        void tokensForTheGuard() {
+        @DisplayName("I5, E15: a guard checks the tokens of all locks at once, and refuses earlier holders")
+        void theGuardChecksAllTokensAtOnce() {
             R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
             time().await(guard.createSchema().thenReturn(true));
             LockClient locks = LockClient.create(backend());

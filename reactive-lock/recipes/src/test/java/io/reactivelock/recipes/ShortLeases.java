@@ -7,7 +7,7 @@ import io.reactivelock.spi.LockNotes;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A backend that keeps leases of a minute at most, no notes and no permits. */
+/** A backend with a maximum lease time of one minute, and without notes or permits. */
 final class ShortLeases extends DelegatingLockBackend {
     ShortLeases(LockBackend backend) {
         super(backend);

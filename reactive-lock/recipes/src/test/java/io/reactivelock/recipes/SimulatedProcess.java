@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Random;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** A process under virtual time, with a network that loses, delays, repeats and refuses, and threads that stand still. */
+/** A process in virtual time, with pausable threads and a network that loses, delays, repeats and refuses calls. */
 final class SimulatedProcess {
     final PausableScheduler threads;
     final FaultyLockBackend network;
@@ -26,7 +26,7 @@ final class SimulatedProcess {
                 LockClientOptions.defaults().scheduler(threads).backOff(Duration.ofMillis(20), Duration.ofMillis(200)));
     }
 
-    /** Something happens to the next call of some kind. */
+    /** Scripts a random fault for the next call of a random operation. */
     void disturb(Random random) {
         List<LockOperation> operations = List.of(LockOperation.values());
         Duration delay = Duration.ofMillis(random.nextInt(4_000));
@@ -40,8 +40,8 @@ final class SimulatedProcess {
         network.next(operations.get(random.nextInt(operations.size())), faults.get(random.nextInt(faults.size())));
     }
 
-    /** Now and then it stands still, for a few seconds. */
-    void standStill(Random random) {
+    /** Pauses the process now and then, for a few seconds. */
+    void pauseOrResumeAtRandom(Random random) {
         if (threads.isPaused()) {
             if (random.nextInt(60) == 0) {
                 threads.resume();
