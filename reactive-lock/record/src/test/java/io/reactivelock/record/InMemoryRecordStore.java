@@ -10,12 +10,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
 
-/** A store in the memory of this JVM. Answers come within the call of {@code subscribe}. */
+/** A store in this JVM's memory. It answers within the call of {@code subscribe}. */
 final class InMemoryRecordStore implements RecordStore {
     private static final int STEP = 100;
 
     final ConcurrentMap<String, LockRecord> records = new ConcurrentHashMap<>();
-    /** Whose records cannot be read. */
+    /** Selects the names for which a read fails. */
     Predicate<String> refused = name -> false;
 
     @Override

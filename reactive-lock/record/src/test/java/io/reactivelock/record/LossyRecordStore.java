@@ -11,21 +11,21 @@ import reactor.core.publisher.MonoSink;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * The way of one process to a store: requests take their time, get lost, arrive long after the driver gave them up, or arrive twice; replies get
- * lost, too. What was sent is sent: a cancel drops the answer only.
+ * One process's unreliable link to a store. Requests take time, get lost, arrive twice, or arrive long after the driver
+ * gave up. Replies also get lost. A cancel drops only the reply, not the request.
  */
 final class LossyRecordStore implements RecordStore {
     private static final int DRIVER_GIVES_UP_MILLIS = 50;
 
     private final RecordStore store;
-    private final VirtualTimeScheduler truth;
+    private final VirtualTimeScheduler trueTime;
     private final ClientTime time;
     private final RandomGenerator random;
     private boolean healed;
 
-    LossyRecordStore(RecordStore store, VirtualTimeScheduler truth, ClientTime time, RandomGenerator random) {
+    LossyRecordStore(RecordStore store, VirtualTimeScheduler trueTime, ClientTime time, RandomGenerator random) {
         this.store = store;
-        this.truth = truth;
+        this.trueTime = trueTime;
         this.time = time;
         this.random = random;
     }
@@ -55,11 +55,11 @@ final class LossyRecordStore implements RecordStore {
                 case 0 -> giveUp(name, sink);
                 case 1 -> {
                     giveUp(name, sink);
-                    truth.schedule(request::subscribe, random.nextInt(700), TimeUnit.MILLISECONDS);
+                    trueTime.schedule(request::subscribe, random.nextInt(700), TimeUnit.MILLISECONDS);
                 }
                 case 2 -> {
-                    // as a driver does that sends again: what counts is the second answer
-                    truth.schedule(request::subscribe, travelMicros(), TimeUnit.MICROSECONDS);
+                    // like a driver that resends the request and reports only the second reply
+                    trueTime.schedule(request::subscribe, travelMicros(), TimeUnit.MICROSECONDS);
                     arrive(request, sink, DRIVER_GIVES_UP_MILLIS * 1_000L);
                 }
                 default -> arrive(request, sink, 0);
@@ -76,7 +76,7 @@ final class LossyRecordStore implements RecordStore {
 
     private <T> void arrive(Mono<T> request, MonoSink<T> sink, long laterMicros) {
         Supplier<T> step = () -> request.toFuture().join();
-        truth.schedule(
+        trueTime.schedule(
                 () -> {
                     T answer = step.get();
                     time.schedule(() -> sink.success(answer), travelMicros(), TimeUnit.MICROSECONDS);
@@ -85,7 +85,7 @@ final class LossyRecordStore implements RecordStore {
                 TimeUnit.MICROSECONDS);
     }
 
-    /** Mostly fast, now and then slow. */
+    /** Returns a latency that is mostly short and sometimes long. */
     private long travelMicros() {
         return !healed && random.nextInt(30) == 0 ? random.nextInt(300_000) : random.nextInt(1_000);
     }

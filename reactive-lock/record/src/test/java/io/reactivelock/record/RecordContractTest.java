@@ -65,7 +65,7 @@ class RecordContractTest {
         }
     }
 
-    /** The whole client; each has a backend of its own, as each process has. */
+    /** Runs the client's contract. Each client has its own backend, as each process does. */
     @Nested
     class WithAClient implements LockCancellationContract {
         private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();

@@ -43,7 +43,7 @@ class RecordDirectoryTest {
         return backend;
     }
 
-    /** Returns the directory of a backend that was never started, and whose replacements meet the fault. */
+    /** Returns the directory of a backend that was never started. The fault applies to each replacement of a record. */
     private LockDirectory operator(UnaryOperator<Mono<Boolean>> fault) {
         RecordStore faulty = new RecordStore() {
             @Override
@@ -66,8 +66,8 @@ class RecordDirectoryTest {
                 .orElseThrow();
     }
 
-    private static boolean takes(LockBackend client, Holder who) {
-        return get(client.tryAcquire(new AcquireCommand(NAME, who, LEASE, 0, 1))) instanceof Granted;
+    private static boolean takes(LockBackend client, Holder caller) {
+        return get(client.tryAcquire(new AcquireCommand(NAME, caller, LEASE, 0, 1))) instanceof Granted;
     }
 
     private Mono<Boolean> renewal() {
@@ -87,7 +87,7 @@ class RecordDirectoryTest {
 
     @Test
     @DisplayName("O3: a revocation reads again after each renewal that overtakes it")
-    void outlastsRenewals() {
+    void retriesARevocationThatRenewalsOvertake() {
         ListedHold hold = held();
         LockDirectory overtaken =
                 operator(write -> writes < RecordDirectory.TRIES - 1 ? renewal().then(write) : write);
@@ -98,7 +98,7 @@ class RecordDirectoryTest {
 
     @Test
     @DisplayName("O3: endless conflicts end as an unknown outcome, never as an ended grant")
-    void givesUp() {
+    void reportsEndlessConflictsAsUnknown() {
         ListedHold hold = held();
 
         assertThatThrownBy(() -> get(operator(write -> renewal().then(write)).revoke(NAME, hold)))
@@ -156,7 +156,7 @@ class RecordDirectoryTest {
     }
 
     @Test
-    @DisplayName("H10, O3: waiters watch a revoked record anew, and a repeated revocation does not prolong it")
+    @DisplayName("H10, O3: waiters restart their watch on a revoked record, but not for a repeated revocation")
     void restartsTheWatchOnce() {
         ListedHold hold = held();
         LockBackend waiter = client();
@@ -176,7 +176,7 @@ class RecordDirectoryTest {
 
     @Test
     @DisplayName("O1: inspecting an abandoned lock starts no watch that would free it")
-    void watchesNothing() {
+    void inspectingStartsNoWatch() {
         LockRecord abandoned = new LockRecord(1, FIRST, 1, 1, LEASE.toMillis(), null);
         store.records.put(NAME, abandoned);
         get(holder.directory().orElseThrow().inspect(NAME));
@@ -193,7 +193,7 @@ class RecordDirectoryTest {
 
     @Test
     @DisplayName("G11: under onErrorContinue, a failed write is an error")
-    void stopsOnErrors() {
+    void reportsAFailedWriteUnderOnErrorContinue() {
         LockDirectory failing = operator(write -> write.map(written -> {
             throw new LockBackendException(NAME, Kind.UNKNOWN, "no reply came", null);
         }));

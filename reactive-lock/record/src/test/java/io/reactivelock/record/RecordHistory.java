@@ -19,8 +19,9 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * Processes that take, hold, release and cancel at random, are paused, and die, on clocks of their own and over networks that lose, repeat
- * and delay. One seed is one history. What they believe is compared after each millisecond.
+ * Simulates processes that acquire, hold, release, cancel, pause and die at random. Each has its own clock, and a
+ * network that loses, repeats and delays messages. One seed gives one history. The simulation checks the valid leases
+ * after each millisecond.
  */
 final class RecordHistory {
     private static final int STEPS = 100;
@@ -35,13 +36,15 @@ final class RecordHistory {
     private final double clocksApart;
     private final InMemoryRecordStore records = new InMemoryRecordStore();
     private final RecordStore store;
-    private final VirtualTimeScheduler truth = VirtualTimeScheduler.create();
+    private final VirtualTimeScheduler trueTime = VirtualTimeScheduler.create();
     private final List<Service> services = new ArrayList<>();
     private final Map<String, Long> lastToken = new HashMap<>();
 
     /**
-     * @param clocksApart by how much a clock may go wrong, as a part of the time
-     * @param careless whether a renewal leaves the record as it is
+     * Creates a history.
+     *
+     * @param clocksApart the largest error of a clock's rate, as a fraction
+     * @param careless true if a renewal leaves the record unchanged
      */
     RecordHistory(long seed, double clocksApart, boolean careless) {
         random = new SplittableRandom(seed);
@@ -52,7 +55,7 @@ final class RecordHistory {
         }
     }
 
-    /** Keeps the same version for as long as the holder is the same. */
+    /** A faulty store that keeps the same version while the holder stays the same. */
     private final class CarelessStore implements RecordStore {
         private LockRecord unversioned(LockRecord record) {
             return new LockRecord(
@@ -82,8 +85,8 @@ final class RecordHistory {
 
     /** One process. */
     private final class Service {
-        final ClientTime time = new ClientTime(truth, 1 - clocksApart + 2 * clocksApart * random.nextDouble());
-        final LossyRecordStore network = new LossyRecordStore(store, truth, time, random);
+        final ClientTime time = new ClientTime(trueTime, 1 - clocksApart + 2 * clocksApart * random.nextDouble());
+        final LossyRecordStore network = new LossyRecordStore(store, trueTime, time, random);
         final SimulatedClient client = new SimulatedClient(
                 new RecordLockBackend(network, Consistency.LINEARIZABLE),
                 LockClientOptions.defaults()
@@ -117,8 +120,8 @@ final class RecordHistory {
         for (int step = 0; step < STEPS; step++) {
             act(pick(services));
             for (int millis = random.nextInt(30); millis >= 0; millis--) {
-                truth.advanceTimeBy(Duration.ofMillis(1));
-                checkBelief();
+                trueTime.advanceTimeBy(Duration.ofMillis(1));
+                checkValidLeases();
             }
         }
         settle();
@@ -166,19 +169,19 @@ final class RecordHistory {
         return list.get(random.nextInt(list.size()));
     }
 
-    /** A process that stands still believes nothing. // B1 */
-    private void checkBelief() {
+    /** Checks that at most one running process has a valid lease. Paused processes are exempt. (B1) */
+    private void checkValidLeases() {
         for (Service service : services) {
             service.leases.removeIf(lease -> !SimulatedClient.isHeld(lease));
         }
         for (String name : NAMES) {
-            long believers = services.stream()
+            long validLeases = services.stream()
                     .filter(service -> !service.time.isStopped())
                     .flatMap(service -> service.leases.stream())
                     .filter(lease -> lease.name().equals(name))
                     .count();
-            if (believers > 1) {
-                violations.add("B1: " + believers + " hold " + name + " at a time");
+            if (validLeases > 1) {
+                violations.add("B1: " + validLeases + " hold " + name + " at a time");
             }
         }
     }
@@ -190,11 +193,11 @@ final class RecordHistory {
             service.acquires.forEach(Disposable::dispose);
             service.leases.forEach(service::release);
         }
-        truth.advanceTimeBy(SETTLING);
+        trueTime.advanceTimeBy(SETTLING);
         for (String name : NAMES) {
             LockRecord record = records.records.get(name);
             if (deaths == 0 && record != null && record.holder() != null) {
-                violations.add("A1, A3: " + name + " is held by nobody who knows");
+                violations.add("A1, A3: " + name + " is held, but no process has its lease");
             }
         }
         for (Service service : services) {
@@ -202,12 +205,12 @@ final class RecordHistory {
             for (String name : NAMES) {
                 int before = grants;
                 service.acquire(LockRequest.of(name).waitTime(Duration.ofSeconds(1)));
-                truth.advanceTimeBy(Duration.ofSeconds(1));
+                trueTime.advanceTimeBy(Duration.ofSeconds(1));
                 if (grants == before) {
-                    violations.add("F2: " + name + " cannot be had though all is well");
+                    violations.add("F2: " + name + " cannot be acquired after all faults have healed");
                 }
                 service.leases.forEach(service::release);
-                truth.advanceTimeBy(Duration.ofMillis(100));
+                trueTime.advanceTimeBy(Duration.ofMillis(100));
             }
         }
     }

@@ -26,7 +26,7 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** What the contract does not see: what is stored, what is sent, and when. */
+/** Checks the stored records, the requests and their timing, which the contract cannot see. */
 class RecordLockBackendTest {
     private static final Duration LEASE = Duration.ofSeconds(30);
     private static final Duration A_LEASE_AND_MARGIN = Duration.ofMillis(30_601);
@@ -35,11 +35,11 @@ class RecordLockBackendTest {
     private static final Holder SECOND = new Holder(2, 2);
     private static final Holder THIRD = new Holder(3, 3);
 
-    private final VirtualTimeScheduler truth = VirtualTimeScheduler.create();
+    private final VirtualTimeScheduler trueTime = VirtualTimeScheduler.create();
     private final InMemoryRecordStore store = new InMemoryRecordStore();
     private final List<String> sent = new ArrayList<>();
     private boolean isBroken;
-    private final RecordLockBackend backend = backend(truth);
+    private final RecordLockBackend backend = backend(trueTime);
 
     private RecordLockBackend backend(Scheduler scheduler) {
         RecordLockBackend backend = new RecordLockBackend(
@@ -84,8 +84,8 @@ class RecordLockBackendTest {
     }
 
     @Test
-    @DisplayName("A lock that is taken again, a renewal and a release are one request each; the first grant is two")
-    void sendsLittle() {
+    @DisplayName("A later grant, a renewal and a release take one request each; the first grant takes two")
+    void sendsOneRequestPerCallAfterTheFirstGrant() {
         attempt(backend, FIRST);
         renew(backend, FIRST);
         get(backend.release(NAME, FIRST));
@@ -95,75 +95,76 @@ class RecordLockBackendTest {
 
     @Test
     @DisplayName(
-            "F2: a holder that died costs a lease time from the first look, though nobody looks again, and then nobody anything")
-    void freesWhatNobodyWaitsFor() {
+            "F2: a dead holder's lock is freed a lease time after a client first sees it, even if that "
+                    + "client never retries")
+    void freesADeadHoldersLockInTheBackground() {
         attempt(backend, FIRST);
         backend.close().block(Duration.ZERO);
-        truth.advanceTimeBy(LEASE);
-        RecordLockBackend other = backend(new ClientTime(truth));
+        trueTime.advanceTimeBy(LEASE);
+        RecordLockBackend other = backend(new ClientTime(trueTime));
         assertThat(attempt(other, SECOND)).isEqualTo(new Busy(LEASE));
 
-        truth.advanceTimeBy(A_LEASE_AND_MARGIN.plusSeconds(7));
+        trueTime.advanceTimeBy(A_LEASE_AND_MARGIN.plusSeconds(7));
         assertThat(stored().holder()).isNull();
-        assertThat(attempt(backend(new ClientTime(truth)), THIRD)).isInstanceOf(Granted.class);
+        assertThat(attempt(backend(new ClientTime(trueTime)), THIRD)).isInstanceOf(Granted.class);
         assertThat(renew(other, FIRST)).isEqualTo(new RenewalResult.Lost(FIRST));
         assertThat(get(other.release(NAME, FIRST))).isFalse();
     }
 
     @Test
     @DisplayName(
-            "C10: a lock that was to be held for a time comes free then, for a client that has not watched it, too")
+            "C10: a lock with a minimum hold is freed on time, also for a client that has not watched it")
     void freesItsOwnLocksInTime() {
         attempt(backend, FIRST);
         Duration rest = Duration.ofSeconds(6);
         get(backend.renew(List.of(new Renewal(NAME, FIRST, rest))).single());
 
-        truth.advanceTimeBy(rest.minusMillis(1));
+        trueTime.advanceTimeBy(rest.minusMillis(1));
         assertThat(stored().holder()).isEqualTo(FIRST);
-        truth.advanceTimeBy(Duration.ofMillis(101));
-        assertThat(attempt(backend(new ClientTime(truth)), SECOND)).isInstanceOf(Granted.class);
+        trueTime.advanceTimeBy(Duration.ofMillis(101));
+        assertThat(attempt(backend(new ClientTime(trueTime)), SECOND)).isInstanceOf(Granted.class);
     }
 
     @Test
-    @DisplayName("H15, G9: a store that throws as a lock is freed in the background ends no watch")
-    void watchesOnAfterAFailure() {
-        attempt(backend(new ClientTime(truth)), FIRST);
-        RecordLockBackend other = backend(new ClientTime(truth));
+    @DisplayName("H15, G9: a store that throws while a lock is freed in the background ends no watch")
+    void keepsWatchingAfterAFailure() {
+        attempt(backend(new ClientTime(trueTime)), FIRST);
+        RecordLockBackend other = backend(new ClientTime(trueTime));
         attempt(other, SECOND);
         isBroken = true;
-        truth.advanceTimeBy(A_LEASE_AND_MARGIN.plusSeconds(7));
+        trueTime.advanceTimeBy(A_LEASE_AND_MARGIN.plusSeconds(7));
         isBroken = false;
         assertThat(stored().holder()).isEqualTo(FIRST);
 
         assertThat(attempt(other, SECOND)).isInstanceOf(Busy.class);
-        truth.advanceTimeBy(A_LEASE_AND_MARGIN.plusSeconds(7));
+        trueTime.advanceTimeBy(A_LEASE_AND_MARGIN.plusSeconds(7));
         assertThat(stored().holder()).isNull();
     }
 
     @Test
-    @DisplayName("B1: a lock whose record changed is watched from then on, and one that is renewed is never taken")
+    @DisplayName("B1: the watch restarts whenever the record changes, so a renewed lock is never taken")
     void watchesTheNewestRecord() {
-        RecordLockBackend other = backend(new ClientTime(truth));
+        RecordLockBackend other = backend(new ClientTime(trueTime));
         attempt(backend, FIRST);
         for (int i = 0; i < 10; i++) {
             assertThat(attempt(other, SECOND)).isInstanceOf(Busy.class);
-            truth.advanceTimeBy(LEASE.dividedBy(2));
+            trueTime.advanceTimeBy(LEASE.dividedBy(2));
             renew(backend, FIRST);
         }
         assertThat(attempt(other, SECOND)).isEqualTo(new Busy(LEASE));
         backend.close().block(Duration.ZERO);
-        truth.advanceTimeBy(LEASE);
+        trueTime.advanceTimeBy(LEASE);
         assertThat(attempt(other, SECOND))
                 .as("the holder's clock may be slower")
                 .isEqualTo(new Busy(LEASE.dividedBy(50)));
-        truth.advanceTimeBy(LEASE.dividedBy(50));
+        trueTime.advanceTimeBy(LEASE.dividedBy(50));
         assertThat(attempt(other, SECOND)).isInstanceOf(Granted.class);
     }
 
     @Test
-    @DisplayName("B10: while a machine is suspended it watches nothing")
-    void doesNotWatchInItsSleep() {
-        ClientTime time = new ClientTime(truth);
+    @DisplayName("B10: the time for which a machine is suspended does not count as watched")
+    void doesNotCountASuspensionAsWatched() {
+        ClientTime time = new ClientTime(trueTime);
         RecordLockBackend other = backend(time);
         attempt(backend, FIRST);
         attempt(other, SECOND);
@@ -175,8 +176,8 @@ class RecordLockBackendTest {
     }
 
     @Test
-    @DisplayName("A3: an attempt that arrives after its holder gave up finds another record, and takes nothing")
-    void lateAttempts() {
+    @DisplayName("A3: an attempt that arrives after its holder gave up finds a changed record, and takes nothing")
+    void aLateAttemptTakesNothing() {
         attempt(backend, FIRST);
         get(backend.release(NAME, FIRST));
         LockRecord free = stored();
@@ -189,8 +190,8 @@ class RecordLockBackendTest {
     }
 
     @Test
-    @DisplayName("C3: a release that comes again is answered as before, though the next holder has the lock")
-    void releasesAgain() {
+    @DisplayName("C3: a repeated release gets the same result, even if the next holder has the lock")
+    void aRepeatedReleaseGetsTheSameResult() {
         attempt(backend, FIRST);
         get(backend.release(NAME, FIRST));
         attempt(backend, SECOND);
@@ -199,8 +200,8 @@ class RecordLockBackendTest {
     }
 
     @Test
-    @DisplayName("A store that answers with what it has given up already is asked once, and not for ever")
-    void unsettledStore() {
+    @DisplayName("A store that keeps returning an outdated record causes an unknown outcome, not an endless loop")
+    void givesUpOnAStoreThatReturnsOutdatedRecords() {
         RecordStore behind = new RecordStore() {
             @Override
             public Mono<LockRecord> read(String name) {
@@ -242,7 +243,7 @@ class RecordLockBackendTest {
         assertThatThrownBy(() -> attempt(repeating, FIRST)).hasFieldOrPropertyWithValue("kind", Kind.PERMANENT);
     }
 
-    /** Returns a backend whose driver sends the creation of a record twice. */
+    /** Returns a backend on a driver that sends each creation of a record twice. */
     private RecordLockBackend repeating(Runnable afterwards) {
         RecordStore driver = new RecordStore() {
             @Override
@@ -266,8 +267,8 @@ class RecordLockBackendTest {
     }
 
     @Test
-    @DisplayName("B6: of many renewals those that succeed are told, and several failures are one exception")
-    void renewsWhatItCan() {
+    @DisplayName("B6: a batch of renewals reports each success, and all failures as one exception")
+    void reportsSuccessfulRenewalsBeforeTheFailure() {
         attempt(backend, FIRST);
         store.refused = name -> !name.equals(NAME);
         List<Renewal> renewals = List.of(
@@ -278,11 +279,11 @@ class RecordLockBackendTest {
     }
 
     @Test
-    @DisplayName("C7, G7: nothing is watched once nobody has to do with any lock, nor after the end")
+    @DisplayName("C7, G7: the watch timer stops when no lock is in use, and after close")
     void leavesNoTimer() {
         attempt(backend, FIRST);
         get(backend.release(NAME, FIRST));
-        truth.advanceTimeBy(Duration.ofSeconds(7));
+        trueTime.advanceTimeBy(Duration.ofSeconds(7));
         expectNoMoreRounds();
 
         attempt(backend, FIRST);
@@ -300,7 +301,7 @@ class RecordLockBackendTest {
         renew(backend, FIRST);
         assertThat(sent).containsExactly("read", "replace");
 
-        truth.advanceTimeBy(LEASE.multipliedBy(2));
+        trueTime.advanceTimeBy(LEASE.multipliedBy(2));
         assertThat(sent).hasSize(2);
     }
 
@@ -315,13 +316,13 @@ class RecordLockBackendTest {
     }
 
     private void expectNoMoreRounds() {
-        long tasks = truth.getScheduledTaskCount();
-        truth.advanceTimeBy(Duration.ofMinutes(1));
-        assertThat(truth.getScheduledTaskCount()).isEqualTo(tasks);
+        long tasks = trueTime.getScheduledTaskCount();
+        trueTime.advanceTimeBy(Duration.ofMinutes(1));
+        assertThat(trueTime.getScheduledTaskCount()).isEqualTo(tasks);
     }
 
     @Test
-    @DisplayName("A client that was closed takes its clock along, and the backend goes on for the others")
+    @DisplayName("The backend keeps working after a closed client has disposed its scheduler")
     void outlivesAScheduler() {
         Scheduler closed = Schedulers.newSingle("closed");
         closed.dispose();

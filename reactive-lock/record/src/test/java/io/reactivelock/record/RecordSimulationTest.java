@@ -8,17 +8,21 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Histories that differ in their seed. More of them with {@code -Dreactivelock.seeds=1000000}. Every zero stands next to a control. */
+/**
+ * Runs one history per seed. {@code -Dreactivelock.seeds=1000000} runs more of them. Each count that must be zero has a
+ * control.
+ */
 class RecordSimulationTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 500);
     private static final long CONTROL_SEEDS = 50;
-    /** Within what each side's margin allows, 2 %. */
+    /** Within the 2 % that each side's margin allows. */
     private static final double CLOCKS_APART = 0.015;
 
     @Test
     @DisplayName(
-            "A1, A3, B1, B16, C4, D1, F2: no history gives a lock to two, leaves one behind, or loses one with its holder")
-    void keepsTheRules() {
+            "A1, A3, B1, B16, C4, D1, F2: no history grants a lock twice, leaves it held, or loses it "
+                    + "with its holder")
+    void noHistoryViolatesARule() {
         LongAdder grants = new LongAdder();
         LongAdder deaths = new LongAdder();
         List<String> broken = LongStream.range(0, SEEDS)
@@ -38,8 +42,9 @@ class RecordSimulationTest {
     }
 
     @Test
-    @DisplayName("B1, control: where clocks differ by more, or a renewal does not change the record, two hold one lock")
-    void breaksExclusion() {
+    @DisplayName("B1, control: two clients hold one lock if clocks differ by more, or if a renewal leaves the record "
+            + "unchanged")
+    void grantsTwiceWithLargeDriftOrUnchangedRecords() {
         assertThat(exclusionBroken(0.4, false)).isPositive();
         assertThat(exclusionBroken(CLOCKS_APART, true)).isPositive();
     }

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-/** What a store has to do. That locks are right on it is for {@code LockBackendContract} to say. */
+/** The rules of a record store. {@code LockBackendContract} checks the locks that are built on it. */
 public interface RecordStoreContract {
     /** Returns the store under test. */
     RecordStore store();
 
     @Test
-    @DisplayName("B3: a record is replaced where it is equal in all parts, and created where there is none")
+    @DisplayName("B3: a record is replaced only if all its fields match, and created only if none exists")
     default void comparesTheWholeRecord() {
         String name = "store:" + holder();
         LockRecord record = new LockRecord(7, holder(), Long.MAX_VALUE - 1, Long.MAX_VALUE, 30_000, holder());
