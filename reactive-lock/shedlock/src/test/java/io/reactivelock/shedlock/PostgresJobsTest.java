@@ -124,8 +124,8 @@ class PostgresJobsTest {
     }
 
     @Test
-    @DisplayName("W3: a fenced DataSource checks a job's writes, but not those of the old provider")
-    void fencedDataSource() {
+    @DisplayName("W3: a fenced DataSource checks a job's writes, but not the old provider's writes")
+    void aFencedDataSourceChecksOnlyTheJobsWrites() {
         JdbcFencingGuard overJdbc = JdbcFencingGuard.create(jdbc, PATIENT);
         JdbcTemplate fenced = new JdbcTemplate(overJdbc.dataSource());
         SimpleLock run = provider.alsoLock(new JdbcTemplateLockProvider(fenced))
@@ -146,7 +146,7 @@ class PostgresJobsTest {
 
     @Test
     @DisplayName("E1, E2: the guard rejects the writes of a run as soon as the next run has its lock")
-    void fenced() throws SQLException {
+    void rejectsTheWritesOfAnOvertakenRun() throws SQLException {
         SimpleLock paused = provider.guard(guard).lock(job(name)).orElseThrow();
         Lease stale = currentLease();
         store.expire(name);
@@ -169,7 +169,7 @@ class PostgresJobsTest {
 
     @Test
     @DisplayName("D4: a job gets a token above a fence that is ahead of the store, even with lockAtLeastFor")
-    void fenceIsAhead() {
+    void getsATokenAboveAFenceThatIsAhead() {
         FencingToken ahead = Database.token(Long.MAX_VALUE / 4);
         guard.advance(name, ahead).block(PATIENCE);
 
@@ -180,8 +180,8 @@ class PostgresJobsTest {
     }
 
     @Test
-    @DisplayName("a job whose advance fails does not run, and leaves its lock free")
-    void advanceFails() {
+    @DisplayName("a job does not run if its advance fails, and leaves its lock free")
+    void failsAndLeavesTheLockFreeIfTheAdvanceFails() {
         R2dbcFencingGuard withoutSchema =
                 R2dbcFencingGuard.create(Database.empty(database.server()).factory(), PATIENT);
         assertThatThrownBy(() -> provider.guard(withoutSchema).lock(job(name, ofHours(1), ofMinutes(10))))
@@ -192,7 +192,7 @@ class PostgresJobsTest {
 
     @Test
     @DisplayName("old and new instances exclude each other with alsoLock, and only with it")
-    void rollout() {
+    void oldAndNewInstancesExcludeEachOtherWithAlsoLock() {
         LockProvider old = oldProvider("old");
         LockProvider both = provider.alsoLock(oldProvider("new"));
 
@@ -216,7 +216,7 @@ class PostgresJobsTest {
 
     @Test
     @DisplayName("the old lock keeps the whole minimum after an extension, although usingDbTime counts from its start")
-    void minimumAfterAnExtension() {
+    void theOldLockKeepsItsMinimumAfterAnExtension() {
         SimpleLock lock = provider.alsoLock(oldProvider("new"))
                 .lock(job(name, ofHours(1), ofHours(1)))
                 .orElseThrow();
@@ -234,7 +234,7 @@ class PostgresJobsTest {
 
     @Test
     @DisplayName("a job that lost its old lock loses its lease, and leaves the next holder's old lock alone")
-    void oldLockIsLost() {
+    void losesTheLeaseWithTheOldLock() {
         SimpleLock lock = provider.alsoLock(oldProvider("host")).lock(job(name)).orElseThrow();
         database.execute("UPDATE shedlock SET locked_by = 'other' WHERE name = '" + name + "'");
 
@@ -247,7 +247,7 @@ class PostgresJobsTest {
     @Test
     @Tag("nightly")
     @DisplayName("a new job that runs longer than lockAtMostFor keeps the old instances out, and an old job does not")
-    void longJob() {
+    void aLongJobKeepsOldInstancesOut() {
         LockProvider old = oldProvider("old");
         SimpleLock lock = provider.alsoLock(oldProvider("new"))
                 .lock(job(name, ofSeconds(8), ZERO))

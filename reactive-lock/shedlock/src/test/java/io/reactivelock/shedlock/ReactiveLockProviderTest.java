@@ -108,7 +108,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("keeps the lock of a job that runs longer than lockAtMostFor, also against its own instance")
-    void keepsAlive() {
+    void keepsTheLockBeyondLockAtMostFor() {
         run(provider, job("report", ofMinutes(1), ZERO), () -> {
             time.advanceTimeBy(ofHours(1));
             assertThat(isFree()).isFalse();
@@ -120,7 +120,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("keeps the lock through an outage, and frees that of a dead instance after lockAtMostFor")
-    void deadHolder() {
+    void freesADeadInstancesLockAfterLockAtMostFor() {
         run(provider, job("report", ofMinutes(10), ZERO), () -> {
             crash();
             time.advanceTimeBy(ofMinutes(9));
@@ -131,7 +131,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("frees the lock of a dead instance after maxLeaseTime")
-    void shortLease() {
+    void freesADeadInstancesLockAfterMaxLeaseTime() {
         run(provider.maxLeaseTime(ofSeconds(30)), job("report"), () -> {
             crash();
             assertFreeAfter(ofSeconds(30));
@@ -140,7 +140,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("B15: ends the lock at lockAtMostFor without keep-alive, and LockExtender moves that end")
-    void withoutKeepAlive() {
+    void endsAtLockAtMostForWithoutKeepAlive() {
         run(provider.withoutKeepAlive(), job("report", ofMinutes(1), ZERO), () -> {
             FencingToken token = currentLease().token();
             time.advanceTimeBy(ofSeconds(59));
@@ -154,7 +154,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("frees the lock of a dead instance near lockAtMostFor from its start, without keep-alive")
-    void deadHolderWithoutKeepAlive() {
+    void freesADeadInstancesLockWithoutKeepAlive() {
         run(provider.withoutKeepAlive(), job("report"), () -> {
             time.advanceTimeBy(ofMinutes(50));
             crash();
@@ -166,7 +166,7 @@ class ReactiveLockProviderTest {
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"unlock", "crash", "shutdown"})
     @DisplayName("C11: keeps the lock for lockAtLeastFor from the acquisition, even above the lease time, after")
-    void atLeast(String end) {
+    void keepsTheLockForLockAtLeastFor(String end) {
         run(provider.maxLeaseTime(ofSeconds(30)), job("report", ofHours(1), ofMinutes(14)), () -> {
             if (end.equals("crash")) {
                 crash();
@@ -185,7 +185,7 @@ class ReactiveLockProviderTest {
     @ParameterizedTest(name = "{0} minutes")
     @ValueSource(ints = {1, 30})
     @DisplayName("C11: replaces lockAtLeastFor in an extension")
-    void extendsAtLeast(int minutes) {
+    void anExtensionReplacesLockAtLeastFor(int minutes) {
         run(provider, job("report", ofMinutes(10), ofMinutes(10)), () -> {
             time.advanceTimeBy(ofMinutes(2));
             LockExtender.extendActiveLock(ofHours(1), ofMinutes(minutes));
@@ -195,7 +195,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("works inside KeepAliveLockProvider")
-    void insideKeepAlive() {
+    void worksInsideKeepAliveLockProvider() {
         List<Runnable> extensions = new ArrayList<>();
         ScheduledThreadPoolExecutor manual = new ScheduledThreadPoolExecutor(0) {
             @Override
@@ -218,7 +218,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("A10: fits the lease to a store's range, and rejects a lockAtLeastFor that the store cannot keep")
-    void narrowStore() {
+    void fitsTheLeaseToTheStoresRange() {
         ReactiveLockProvider narrow = ReactiveLockProvider.create(client(new DelegatingLockBackend(network) {
             @Override
             public LeaseTimes leaseTimes() {
@@ -271,7 +271,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("A4: throws a permanent failure of the store at once")
-    void storeFails() {
+    void throwsAPermanentFailureAtOnce() {
         network.next(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.PERMANENT));
         assertThatThrownBy(() -> provider.lock(job("report")))
                 .isInstanceOf(LockException.class)
@@ -282,7 +282,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("runs a due job after an outage, and throws if the outage lasts three reply timeouts")
-    void outage() {
+    void runsADueJobAfterAnOutage() {
         network.next(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.TRANSIENT));
         network.next(LockOperation.TRY_ACQUIRE, LockFault.breakOff());
         assertThat(runs(provider, job("report"))).isTrue();
@@ -295,7 +295,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("A4: does not report its own unanswered try as another holder")
-    void unansweredTry() {
+    void doesNotMistakeItsUnansweredTryForAnotherHolder() {
         network.next(LockOperation.TRY_ACQUIRE, LockFault.breakOff());
         network.always(LockOperation.RELEASE, LockFault.refuse(Kind.TRANSIENT));
         network.always(LockOperation.LEAVE, LockFault.refuse(Kind.TRANSIENT));
@@ -304,7 +304,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("runs a job at a rate that equals lockAtLeastFor, although the store ends each minimum late")
-    void rateEqualsMinimum() {
+    void runsAtARateThatEqualsLockAtLeastFor() {
         network.always(LockOperation.TRY_ACQUIRE, LockFault.delayReply(ofMillis(20)));
         network.always(LockOperation.RENEW, LockFault.delayRequest(ofMillis(30)));
         for (int run = 0; run < 20; run++) {
@@ -331,7 +331,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("C13: keeps the lock of a running job after its client has closed, and frees it at the job's end")
-    void closedClient() {
+    void keepsARunningJobsLockAfterTheClientHasClosed() {
         run(provider, job("report", ofMinutes(1), ZERO), () -> {
             CompletableFuture<Void> closed = locks.close().toFuture();
             time.advanceTimeBy(ofHours(1));
@@ -343,7 +343,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("B17: starts no job on a lease that was taken away, also without keep-alive")
-    void lostBeforeTheStart() {
+    void startsNoJobOnALostLease() {
         LockProvider slowOld = job -> {
             lose("report");
             return Optional.of(() -> {});
@@ -354,7 +354,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("finds the lease of a job by its name, when ShedLock enters that job again inside another")
-    void enteredAgain() {
+    void findsTheLeaseOfAReenteredJob() {
         run(provider, job("a"), () -> {
             Lease outer = currentLease();
             run(
@@ -381,7 +381,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("shows each job its own lease and its loss, without an interrupt")
-    void nested() {
+    void showsEachNestedJobItsOwnLease() {
         run(provider, job("report"), () -> {
             Lease outer = currentLease();
             run(provider, job("inner"), () -> {
@@ -397,7 +397,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("B7: interrupts a job that lost its lease, until that job ends")
-    void interrupts() {
+    void interruptsAJobThatLostItsLease() {
         ReactiveLockProvider interrupting = provider.interruptOnLoss();
         run(interrupting, job("report"), () -> {
             run(interrupting, job("first"), () -> {
@@ -415,8 +415,8 @@ class ReactiveLockProviderTest {
     }
 
     @Test
-    @DisplayName("sends no interrupt for a loss that it hears of during the unlock")
-    void noLateInterrupt() {
+    @DisplayName("sends no interrupt for a loss that is reported during the unlock")
+    void sendsNoInterruptDuringTheUnlock() {
         LockProvider slowOld = job -> Optional.of(() -> lose("report"));
         run(provider.interruptOnLoss().alsoLock(slowOld), job("report"), () -> {});
         assertThat(Thread.interrupted()).isFalse();
@@ -424,7 +424,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("takes and frees a lock on an interrupted thread, and keeps that interrupt")
-    void foreignInterrupt() {
+    void keepsAForeignInterrupt() {
         Thread.currentThread().interrupt();
         run(provider.interruptOnLoss(), job("report"), () -> {});
         assertThat(Thread.interrupted()).isTrue();
@@ -433,7 +433,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("loses the lease when the old provider's lock ends without a confirmed extension")
-    void oldStoreIsSilent() {
+    void losesTheLeaseIfTheOldStoreIsSilent() {
         SimpleLock old = () -> {};
         ExtensibleLockProvider oldProvider = job -> Optional.of(old);
         run(provider.alsoLock(oldProvider), job("report"), () -> {
@@ -446,7 +446,7 @@ class ReactiveLockProviderTest {
 
     @Test
     @DisplayName("frees its own lock at once if the old provider refuses or fails")
-    void oldProviderRefuses() {
+    void freesItsLockIfTheOldProviderRefuses() {
         LockConfiguration job = job("report", ofHours(1), ofMinutes(10));
         assertThat(provider.alsoLock(any -> Optional.empty()).lock(job)).isEmpty();
         assertThat(isFree()).isTrue();

@@ -64,12 +64,12 @@ class StoreLimitsTest {
     }
 
     @Test
-    void onRedis() {
+    void keepsLongLocksOnRedis() {
         keepsBothTimes(() -> RedisLockBackend.create(RedisServer.shared().uri()));
     }
 
     @Test
-    void onZooKeeper() {
+    void keepsLongLocksOnZooKeeper() {
         String servers = ZooKeeperEnsemble.shared().connectString();
         keepsBothTimes(() -> ZooKeeperLockBackend.create(servers));
 
@@ -86,7 +86,7 @@ class StoreLimitsTest {
         static final EtcdExtension ETCD = new EtcdExtension();
 
         @Test
-        void onEtcd() {
+        void keepsLongLocksOnEtcd() {
             keepsBothTimes(() -> EtcdLockBackend.create(ETCD.server().uri()));
         }
     }

@@ -57,7 +57,7 @@ class ThreadsTest {
 
     @Test
     @DisplayName("G1: are rejected if they are event loops, and a rejected unlock still frees the lock")
-    void eventLoops() {
+    void rejectsEventLoops() {
         assertRejected("lock()", () -> assertThat(provider.lock(job("report"))).isPresent());
         assertThat(network.calls(LockOperation.TRY_ACQUIRE)).isZero();
 
@@ -79,7 +79,7 @@ class ThreadsTest {
     @ParameterizedTest
     @MethodSource("executors")
     @DisplayName("can all wait at once, and each finds its own lease")
-    void manyWait(String factory) throws Exception {
+    void manyThreadsCanWaitAtOnce(String factory) throws Exception {
         int jobs = 300; // more than the 256 carriers of virtual threads
         ExecutorService threads =
                 (ExecutorService) Executors.class.getMethod(factory).invoke(null);
@@ -108,7 +108,7 @@ class ThreadsTest {
     @Test
     @DisplayName("hold no monitor while they wait, which would pin a virtual thread")
     @SuppressWarnings("deprecation") // Thread.threadId() needs JDK 19
-    void noMonitor() throws Exception {
+    void holdsNoMonitorWhileWaiting() throws Exception {
         SimpleLock lock = provider.lock(job("report")).orElseThrow();
         for (LockOperation call : List.of(LockOperation.TRY_ACQUIRE, LockOperation.RELEASE)) {
             network.next(call, LockFault.delayReply(ofMillis(1)));
