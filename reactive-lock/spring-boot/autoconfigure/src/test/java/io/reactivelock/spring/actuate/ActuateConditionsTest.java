@@ -37,7 +37,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import reactor.core.publisher.Mono;
 
-/** What is there, and beside what. */
+/** Checks the conditions under which meters, observations, health and the endpoint are configured. */
 class ActuateConditionsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest ITEM = LockRequest.of("item:42");
@@ -57,7 +57,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void metersAreThereBesideARegistry() {
+    void registersMetersIfThereIsARegistry() {
         locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new).run(context -> {
             work(context.getBean(LockClient.class));
 
@@ -76,7 +76,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void metersBackOffBeforeThoseOfTheApplication() {
+    void backsOffIfTheApplicationDefinesLockMetrics() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         locked.withBean(MeterRegistry.class, () -> registry)
                 .withBean("byName", LockMetrics.class, () -> LockMetrics.withLockNames(registry))
@@ -92,7 +92,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void withoutARegistryNothingIsCounted() {
+    void registersNoMetersWithoutARegistry() {
         locked.run(context -> assertThat(context)
                 .doesNotHaveBean(LockMetrics.class)
                 .doesNotHaveBean(FencingGuardMetrics.class)
@@ -100,7 +100,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void withoutAGuardItsMetersAreNotThere() {
+    void registersNoGuardMetersWithoutTheGuard() {
         locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
                 .withClassLoader(new FilteredClassLoader(FencingGuardObserver.class))
                 .run(context ->
@@ -108,7 +108,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void withoutTheModuleNothingIsCountedOrObserved() {
+    void registersNoMetersOrObservationsWithoutTheMicrometerModule() {
         locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
                 .withBean(TestObservationRegistry.class, TestObservationRegistry::create)
                 .withClassLoader(new FilteredClassLoader("io.reactivelock.micrometer"))
@@ -120,7 +120,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void observationsAreThereBesideARegistry() {
+    void observesLocksIfThereIsAnObservationRegistry() {
         locked.withBean(TestObservationRegistry.class, TestObservationRegistry::create)
                 .withBean(LockObservationConvention.class, () -> new LockObservationConvention() {
                     @Override
@@ -140,7 +140,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void observationsOfWhichNothingButMetersWouldBecomeAreNotMade() {
+    void skipsObservationsThatWouldOnlyProduceMeters() {
         ApplicationContextRunner metered = locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
                 .withBean(ObservationRegistry.class, ObservationRegistry::create)
                 .withBean(
@@ -158,7 +158,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void allIsOffWhereLocksAre() {
+    void registersNothingWhenLocksAreDisabled() {
         locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
                 .withBean(TestObservationRegistry.class, TestObservationRegistry::create)
                 .withPropertyValues("reactive-lock.enabled=false", "management.endpoints.web.exposure.include=locks")
@@ -171,7 +171,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void withoutALockClientThereIsNoHealthAndNoEndpoint() {
+    void registersNoHealthOrEndpointWithoutALockClient() {
         plain.withPropertyValues("management.endpoints.web.exposure.include=locks")
                 .run(context -> assertThat(context)
                         .doesNotHaveBean(ReactiveHealthContributor.class)
@@ -180,7 +180,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void healthTellsOfTheBackendAndOfTheLocks() {
+    void healthReportsTheBackendLeasesAndWaiters() {
         locked.run(context -> {
             LockClient locks = context.getBean(LockClient.class);
             locks.acquire(ITEM).block(PATIENCE);
@@ -200,7 +200,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void healthIsDownWhereTheBackendDoesNotAnswerInTime() {
+    void healthIsDownIfTheBackendDoesNotAnswerInTime() {
         InMemoryLockBackend server = InMemoryLockBackend.create();
         LockBackend silent = new DelegatingLockBackend(server) {
             @Override
@@ -224,7 +224,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void healthCanBeLeftOut() {
+    void healthCanBeDisabled() {
         locked.withPropertyValues("management.health.reactive-lock.enabled=false")
                 .run(context -> assertThat(context)
                         .doesNotHaveBean(ReactiveHealthContributor.class)
@@ -232,7 +232,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void theEndpointIsThereWhereItIsExposed() {
+    void registersTheEndpointOnlyIfItIsExposed() {
         locked.run(context -> assertThat(context).doesNotHaveBean(LocksEndpoint.class));
         locked.withPropertyValues(
                         "management.endpoints.web.exposure.include=locks",
@@ -254,7 +254,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void aSanitizingFunctionHasTheLastWordOnAName() {
+    void aSanitizingFunctionMasksANameEvenIfValuesAreShown() {
         locked.withPropertyValues(
                         "management.endpoints.web.exposure.include=locks",
                         "management.endpoint.locks.show-values=always")
@@ -267,7 +267,7 @@ class ActuateConditionsTest {
     }
 
     @Test
-    void theClientIsStillOneWhereNobodyObserves() {
+    void leavesTheClientUndecoratedWithANoOpRegistry() {
         locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
                 .withBean(ObservationRegistry.class, () -> ObservationRegistry.NOOP)
                 .run(context -> assertThat(isObserved(context)).isFalse());

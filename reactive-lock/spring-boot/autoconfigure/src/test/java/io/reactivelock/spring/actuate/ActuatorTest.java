@@ -30,7 +30,7 @@ import reactor.core.publisher.Mono;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** An application with its actuator, over HTTP. */
+/** Calls the actuator of a running application over HTTP. */
 @DisplayName("An application's actuator")
 class ActuatorTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -80,7 +80,7 @@ class ActuatorTest {
         return web.get().uri(uri(path)).exchange().expectStatus().isOk().expectBody();
     }
 
-    /** As it stands, with what is encoded in it. */
+    /** Builds the URI without encoding the path again. */
     private static URI uri(String path) {
         return URI.create(actuator + path);
     }
@@ -105,8 +105,8 @@ class ActuatorTest {
     }
 
     @Test
-    @DisplayName("shows what is held, with durations and tokens as a reader expects them")
-    void showsWhatIsHeld() {
+    @DisplayName("shows leases and waiters, with readable durations and tokens")
+    void showsLeasesAndWaiters() {
         Lease lease = acquire("held:42");
         locks.acquire(LockRequest.of("held:42"))
                 .subscribe(next -> next.release().subscribe());
@@ -132,8 +132,8 @@ class ActuatorTest {
     }
 
     @Test
-    @DisplayName("finds a lock by its name, and says where it has none")
-    void findsALock() {
+    @DisplayName("finds a lock by its name, and answers 404 for a lock that is not held")
+    void findsALockByName() {
         Lease lease = acquire("found:a/b c");
         get("/locks/found:a/b%20c")
                 .jsonPath("$.name")
@@ -172,7 +172,7 @@ class ActuatorTest {
                         + " | application/vnd.spring-boot.actuator.v3+json"
             })
     @DisplayName("gives the web page to a browser, and JSON to every other client")
-    void negotiates(String path, String accept, String type) {
+    void negotiatesTheContentType(String path, String accept, String type) {
         Lease lease = acquire("typed");
         web.get()
                 .uri(uri(path))
@@ -203,8 +203,8 @@ class ActuatorTest {
     }
 
     @Test
-    @DisplayName("frees nothing")
-    void freesNothing() {
+    @DisplayName("releases no lock on DELETE")
+    void rejectsDelete() {
         Lease lease = acquire("kept:1");
         web.delete()
                 .uri(uri("/locks/kept:1"))
@@ -217,8 +217,8 @@ class ActuatorTest {
     }
 
     @Test
-    @DisplayName("tells of a job that ran, and of one that was skipped")
-    void tellsOfJobs() {
+    @DisplayName("reports a job that ran and a job that was skipped")
+    void reportsCompletedAndSkippedJobs() {
         LockRequest job = LockRequest.of("nightly-report").group("nightly");
         Lease elsewhere = Objects.requireNonNull(LockClient.create(context.getBean(InMemoryLockBackend.class))
                 .tryAcquire(job)
@@ -245,8 +245,8 @@ class ActuatorTest {
     }
 
     @Test
-    @DisplayName("has the locks in its health, and not in its liveness")
-    void hasHealth() {
+    @DisplayName("includes the locks in its health, but not in its liveness")
+    void includesLocksInHealthButNotInLiveness() {
         get("/health")
                 .jsonPath("$.components.reactiveLock.status")
                 .isEqualTo("UP")
@@ -259,7 +259,7 @@ class ActuatorTest {
 
     @Test
     @DisplayName("times a lock once, though it is observed")
-    void timesOnce() {
+    void timesAnObservedLockOnce() {
         assertThat(context.getBean(ObservationRegistry.class).isNoop()).isFalse();
         assertThat(locks.withLock(LockRequest.of("once:1"), lease -> Mono.just("done"))
                         .block(PATIENCE))

@@ -46,7 +46,7 @@ class LockActivityTest {
     }
 
     @Test
-    void keepsWhatIsHeldAndWaitedFor() {
+    void tracksLeasesAndWaiters() {
         acquire("item:1");
         time.advanceTimeBy(ofSeconds(2));
         acquire("item:2");
@@ -80,19 +80,19 @@ class LockActivityTest {
         assertThat(activity.groups().get(0).lost()).isOne();
     }
 
-    /** A grant that is delivered late can be told after its loss. */
+    /** The observer can hear of a late grant after it has heard of the lease's loss. */
     @Test
-    void doesNotKeepALeaseThatWasLostOnItsWay() {
+    void ignoresAGrantThatIsReportedAfterItsLoss() {
         acquire("item:1");
         Lease lease = leases.get(0);
         server.steal("item:1");
         time.advanceTimeBy(ofSeconds(11));
-        activity.acquireGranted(new Asked("item:1", false), lease, LockObserver.GrantPath.ATTEMPT);
+        activity.acquireGranted(new FakeAcquire("item:1", false), lease, LockObserver.GrantPath.ATTEMPT);
 
         assertThat(activity.held()).isEmpty();
     }
 
-    private record Asked(String name, boolean isQueued) implements LockObserver.Acquire {
+    private record FakeAcquire(String name, boolean isQueued) implements LockObserver.Acquire {
         @Override
         public String group() {
             return LockRequest.of(name).group();
@@ -110,8 +110,8 @@ class LockActivityTest {
     }
 
     @Test
-    void anEndThatIsToldBeforeItsBeginningAddsUpToNothing() {
-        LockObserver.Acquire acquire = new Asked("item:1", true);
+    void countsNoWaiterIfTheEndIsReportedBeforeTheQueueing() {
+        LockObserver.Acquire acquire = new FakeAcquire("item:1", true);
         activity.acquireEnded(acquire, AcquireEnd.CANCELLED, null);
         assertThat(activity.waiting()).isEmpty();
         assertThat(activity.waitingCount()).isZero();
@@ -123,7 +123,7 @@ class LockActivityTest {
 
     /** Three instances start the job at about the same time; one of them runs it. */
     @Test
-    void tellsWhoRanAJobWhoSkippedItAndHowLongItTook() {
+    void reportsPerInstanceWhetherAJobRanAndHowLongItTook() {
         List<LockActivity> instances = List.of(new LockActivity(time), new LockActivity(time), new LockActivity(time));
         List<LockClient> clients = instances.stream().map(this::client).toList();
         time.advanceTimeBy(Duration.ofHours(2));
@@ -154,9 +154,9 @@ class LockActivityTest {
     @Test
     void groupsAreBounded() {
         for (int i = 0; i < LockActivity.MAX_GROUPS + 10; i++) {
-            activity.acquireEnded(new Asked(i + ":x", false), AcquireEnd.BUSY, null);
+            activity.acquireEnded(new FakeAcquire(i + ":x", false), AcquireEnd.BUSY, null);
         }
-        activity.acquireEnded(new Asked("0:x", false), AcquireEnd.BUSY, null);
+        activity.acquireEnded(new FakeAcquire("0:x", false), AcquireEnd.BUSY, null);
 
         assertThat(activity.groups()).hasSize(LockActivity.MAX_GROUPS);
         assertThat(activity.groups().get(0).busy()).isEqualTo(2);

@@ -68,7 +68,7 @@ class LocksEndpointWebExtensionTest {
     }
 
     @Test
-    void showsNamesToWhomTheyMayBeShown() {
+    void showsNamesOnlyToAuthorizedCallers() {
         assertThat(name(showing(Show.WHEN_AUTHORIZED), SecurityContext.NONE)).isEqualTo("******");
         assertThat(name(showing(Show.WHEN_AUTHORIZED), Caller.inRoles())).isEqualTo("item/42");
         assertThat(name(showing(Show.WHEN_AUTHORIZED, "admin"), Caller.inRoles("user")))

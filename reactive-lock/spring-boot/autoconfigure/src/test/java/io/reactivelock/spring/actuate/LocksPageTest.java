@@ -139,7 +139,7 @@ class LocksPageTest {
     @ParameterizedTest
     @ValueSource(strings = {UNRESTRICTED, "management.endpoints.access.default=UNRESTRICTED", ALLOWED})
     @DisplayName("revokes nothing with only one of its two properties")
-    void readOnly(String property) {
+    void revokesNothingWithOnlyOneOfTheTwoProperties(String property) {
         webFlux.withPropertyValues(SHOWN, property).run(context -> {
             assertThat(post(context, revocation(acquire(context, "item:1")))).isEqualTo(405);
             assertThat(events(context)).isEmpty();
@@ -148,7 +148,7 @@ class LocksPageTest {
 
     @Test
     @DisplayName("revokes with both properties, but no name that a sanitizing function changes")
-    void revokes() {
+    void revokesOnlyLocksWithUnmaskedNames() {
         SanitizingFunction secrets =
                 data -> String.valueOf(data.getValue()).startsWith("secret") ? data.withValue("hidden") : data;
         webFlux.withPropertyValues(SHOWN, UNRESTRICTED, ALLOWED)
@@ -175,7 +175,7 @@ class LocksPageTest {
 
     @Test
     @DisplayName("masks all names by default, and stores the application's name")
-    void defaults() {
+    void masksNamesAndStoresTheApplicationNameByDefault() {
         webFlux.withPropertyValues(UNRESTRICTED, ALLOWED).run(context -> {
             Lease lease = acquire(context, "item:1");
             lookUp(context, "item:1").isForbidden();
@@ -191,8 +191,8 @@ class LocksPageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"management.endpoint.locks.report-client=false", "management.endpoint.locks.access=NONE"})
-    @DisplayName("has no reporter if that or the endpoint is off")
-    void noReporter(String property) {
+    @DisplayName("has no reporter if reporting or the endpoint is off")
+    void hasNoReporterIfReportingOrTheEndpointIsOff(String property) {
         webFlux.withPropertyValues(property)
                 .run(context ->
                         assertThat(context).doesNotHaveBean(LockReporter.class).hasSingleBean(LockOperations.class));
@@ -200,7 +200,7 @@ class LocksPageTest {
 
     @Test
     @DisplayName("is absent with show-page=false, and leaves the JSON of this instance")
-    void turnedOff() {
+    void servesOnlyJsonIfThePageIsOff() {
         webFlux.withPropertyValues(SHOWN, UNRESTRICTED, ALLOWED, "management.endpoint.locks.show-page=false")
                 .run(context -> {
                     assertThat(post(context, revocation(acquire(context, "item:1"))))
@@ -215,7 +215,7 @@ class LocksPageTest {
 
     @Test
     @DisplayName("is absent on a backend without directory and notes, whose locks still work")
-    void withoutDirectory() {
+    void servesOnlyJsonOnABackendWithoutADirectory() {
         LockBackend plain = new DelegatingLockBackend(InMemoryLockBackend.create()) {
             @Override
             public Optional<LockDirectory> directory() {
@@ -246,7 +246,7 @@ class LocksPageTest {
     @Test
     @ExtendWith(OutputCaptureExtension.class)
     @DisplayName("only logs a warning if the database user has no rights on the notes")
-    void withoutRightsOnNotes(CapturedOutput log) {
+    void onlyWarnsWithoutRightsOnTheNotes(CapturedOutput log) {
         String user = "t" + UUID.randomUUID().toString().replace("-", "");
         ConnectionFactoryOptions owner = ConnectionFactoryOptions.parse(
                         PostgresServer.shared().r2dbcUrl())
@@ -286,7 +286,7 @@ class LocksPageTest {
 
     @Test
     @DisplayName("works on Spring MVC by polling, with its CSRF protection")
-    void onMvc() {
+    void worksOnSpringMvcWithCsrfProtection() {
         new WebApplicationContextRunner()
                 .withConfiguration(ACTUATOR)
                 .withUserConfiguration(Mvc.class)

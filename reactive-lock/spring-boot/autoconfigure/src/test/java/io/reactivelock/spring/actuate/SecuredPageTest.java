@@ -95,7 +95,7 @@ class SecuredPageTest {
 
     @Test
     @DisplayName("revokes behind the fence for an authorized user, and ends its updates with the application")
-    void revokes() throws Exception {
+    void revokesForAnAuthorizedUserAndEndsUpdatesOnShutdown() throws Exception {
         ConfigurableApplicationContext context = start();
         try {
             WebTestClient ann = web(context, "local.management.port", "ann");

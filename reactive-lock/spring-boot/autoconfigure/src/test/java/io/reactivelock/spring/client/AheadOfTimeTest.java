@@ -25,8 +25,7 @@ import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 
 /**
- * An application whose beans were worked out by the build, as Boot's plugins do it. That a native image of it runs is
- * not shown.
+ * Runs an application whose beans were generated ahead of time, as Boot's plugins do. The test builds no native image.
  */
 @DisplayName("Ahead of time")
 class AheadOfTimeTest {
@@ -36,8 +35,8 @@ class AheadOfTimeTest {
     Path folder;
 
     @Test
-    @DisplayName("locks and guard are worked out, and a native image gets scripts and SQL")
-    void worksOutBeans() throws IOException, InterruptedException {
+    @DisplayName("the beans of locks and guard are generated, and a native image gets scripts and SQL")
+    void generatesBeansAndResourceHints() throws IOException, InterruptedException {
         Path sources = folder.resolve("sources");
         Path resources = folder.resolve("resources");
         Path classes = folder.resolve("classes");
@@ -103,7 +102,7 @@ class AheadOfTimeTest {
                 Stream<Path> walk = Files.walk(sources)) {
             List<Path> generated =
                     walk.filter(it -> it.toString().endsWith(".java")).toList();
-            StringWriter said = new StringWriter();
+            StringWriter output = new StringWriter();
             List<String> options = List.of(
                     "-proc:none",
                     "-nowarn",
@@ -112,9 +111,9 @@ class AheadOfTimeTest {
                     "-d",
                     classes.toString());
             boolean compiled = compiler.getTask(
-                            said, files, null, options, null, files.getJavaFileObjectsFromPaths(generated))
+                            output, files, null, options, null, files.getJavaFileObjectsFromPaths(generated))
                     .call();
-            assertThat(compiled).as(said.toString()).isTrue();
+            assertThat(compiled).as(output.toString()).isTrue();
         }
     }
 
@@ -134,10 +133,10 @@ class AheadOfTimeTest {
                 .start();
         boolean ended = application.waitFor(2, TimeUnit.MINUTES);
         application.destroyForcibly();
-        String said = Files.readString(log);
-        assertThat(ended).as(said).isTrue();
-        assertThat(application.exitValue()).as(said).isZero();
-        return said;
+        String output = Files.readString(log);
+        assertThat(ended).as(output).isTrue();
+        assertThat(application.exitValue()).as(output).isZero();
+        return output;
     }
 
     private static String separator() {

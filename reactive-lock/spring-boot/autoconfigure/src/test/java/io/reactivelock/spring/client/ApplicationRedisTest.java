@@ -57,8 +57,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("whatever type its address was given in")
-    void anyConfiguration() {
+    @DisplayName("with any kind of configuration")
+    void followsAnyKindOfConfiguration() {
         runner.withBean(LettuceConnectionFactory.class, () -> new LettuceConnectionFactory("redis.prod.example", 6380))
                 .run(goTo("redis.prod.example", 6380));
         runner.withBean(LettuceConnectionFactory.class, () -> lettuce("redis://me:secret@redis.prod.example:6380/2"))
@@ -79,11 +79,11 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("whatever type its bean method declares")
-    void anyDeclaredType() {
+    @DisplayName("with any declared type of the factory's bean")
+    void findsAFactoryOfAnyDeclaredType() {
         runner.withBean(RedisConnectionFactory.class, () -> lettuce("redis://redis.prod.example:6380"))
                 .run(goTo("redis.prod.example", 6380));
-        // Boot does not see this one, and makes another one
+        // Boot does not see this factory and creates a second one
         ApplicationContextRunner reactive = runner.withBean(
                 "mine", ReactiveRedisConnectionFactory.class, () -> lettuce("redis://redis.prod.example:6380"));
         reactive.run(context -> {
@@ -97,19 +97,19 @@ class ApplicationRedisTest {
 
     @Test
     @DisplayName("without Boot's auto-configuration of Redis")
-    void withoutBootsRedis() {
+    void worksWithoutBootsRedisAutoConfiguration() {
         ApplicationContextRunner bare = new ApplicationContextRunner()
                 .withConfiguration(
                         AutoConfigurations.of(RedisLockAutoConfiguration.class, ReactiveLockAutoConfiguration.class));
 
         bare.withBean(LettuceConnectionFactory.class, () -> lettuce("redis://redis.prod.example:6380"))
                 .run(goTo("redis.prod.example", 6380));
-        // nothing is asked of such a factory, so an application without locks starts
+        // the factory is never called, so an application without locks starts
         bare.withBean(RedisConnectionFactory.class, ApplicationRedisTest::unknown)
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(LockRedisClient.class));
     }
 
-    /** As for a server whose address the factory asks for, or a login that changes. */
+    /** Creates its own client, like a factory that discovers its server or rotates its credentials. */
     static class OwnClientFactory extends LettuceConnectionFactory {
         @Override
         protected AbstractRedisClient createClient() {
@@ -118,14 +118,14 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("with the client that a factory makes in its own way")
-    void ownClient() {
+    @DisplayName("with the client that a custom factory creates")
+    void usesTheClientOfACustomFactory() {
         runner.withBean(LettuceConnectionFactory.class, OwnClientFactory::new).run(goTo("found.example", 7000));
     }
 
     @Test
     @DisplayName("with TLS, login and options of its factory")
-    void optionsOfFactory() {
+    void usesTheOptionsOfTheFactory() {
         RedisCredentials login = RedisCredentials.just("iam", "token");
         RedisCredentialsProviderFactory logins = new RedisCredentialsProviderFactory() {
             @Override
@@ -157,8 +157,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("of several factories to the primary one")
-    void primaryFactory() {
+    @DisplayName("through the primary factory, if there are several")
+    void usesThePrimaryFactory() {
         runner.withBean("cache", LettuceConnectionFactory.class, () -> lettuce("redis://cache.example"))
                 .withBean(
                         "sessions",
@@ -176,8 +176,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("and not to localhost where several factories leave it open: the application does not start")
-    void severalFactories() {
+    @DisplayName("and never to localhost: startup fails with several factories and no primary one")
+    void rejectsSeveralFactoriesWithoutAPrimary() {
         ApplicationContextRunner two = runner.withBean(
                         "cache", LettuceConnectionFactory.class, () -> lettuce("redis://cache.example"))
                 .withBean("sessions", RedisConnectionFactory.class, () -> lettuce("redis://sessions.example"));
@@ -185,14 +185,13 @@ class ApplicationRedisTest {
         two.run(refused("several Redis connection factories (cache, sessions)", "@Primary"));
         two.withPropertyValues("reactive-lock.redis.url=redis://localhost:1")
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(LockRedisClient.class));
-        // named by the application, and where its locks have been so far
+        // the application names this address, and its locks have been there so far
         two.withPropertyValues("spring.data.redis.host=boots.example").run(goTo("boots.example", 6379));
     }
 
     @Test
-    @DisplayName("and not to localhost where it is a static list of a master and its replicas: the application does not"
-            + " start")
-    void staticMasterReplica() {
+    @DisplayName("and never to localhost: startup fails with a static list of a master and its replicas")
+    void rejectsAStaticListOfMasterAndReplicas() {
         RedisStaticMasterReplicaConfiguration servers = new RedisStaticMasterReplicaConfiguration("primary.example");
         servers.addNode("replica.example", 6379);
 
@@ -206,8 +205,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("that Jedis uses")
-    void jedis() {
+    @DisplayName("through Jedis")
+    void usesTheAddressOfAJedisFactory() {
         RedisStandaloneConfiguration address = new RedisStandaloneConfiguration("jedis.example", 6380);
         address.setUsername("me");
         address.setPassword("secret");
@@ -226,7 +225,7 @@ class ApplicationRedisTest {
         withoutLettuce(() ->
                         new JedisConnectionFactory(
                                 new RedisSentinelConfiguration("mymaster", Set.of("one:1")), options) {
-                            /** Would ask the sentinels. */
+                            /** Does nothing, because the real method would connect to the sentinels. */
                             @Override
                             public void start() {}
                         })
@@ -237,8 +236,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("that spring.data.redis names, where the factory does not expose its address: standalone")
-    void namedStandalone() {
+    @DisplayName("from spring.data.redis, if the factory does not expose its address: standalone")
+    void fallsBackToStandaloneProperties() {
         withoutLettuce(ApplicationRedisTest::unknown)
                 .withPropertyValues(
                         "spring.data.redis.url=rediss://me:secret@there:4321/5",
@@ -257,8 +256,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("that spring.data.redis names, where the factory does not expose its address: Sentinel")
-    void namedSentinel() {
+    @DisplayName("from spring.data.redis, if the factory does not expose its address: Sentinel")
+    void fallsBackToSentinelProperties() {
         withoutLettuce(ApplicationRedisTest::unknown)
                 .withPropertyValues(
                         "spring.data.redis.database=3",
@@ -280,8 +279,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("that spring.data.redis names, where the factory does not expose its address: Cluster")
-    void namedCluster() {
+    @DisplayName("from spring.data.redis, if the factory does not expose its address: Cluster")
+    void fallsBackToClusterProperties() {
         withoutLettuce(ApplicationRedisTest::unknown)
                 .withPropertyValues(
                         "spring.data.redis.username=me",
@@ -296,8 +295,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("and not to localhost where nothing names the address: the application does not start")
-    void nothingNamed() {
+    @DisplayName("and never to localhost: startup fails if the address is unknown")
+    void failsToStartIfTheAddressIsUnknown() {
         withoutLettuce(ApplicationRedisTest::unknown)
                 .run(refused("does not expose its address", "spring.data.redis.url"));
         withoutLettuce(ApplicationRedisTest::unknown)
@@ -306,7 +305,7 @@ class ApplicationRedisTest {
         runner.withPropertyValues("spring.data.redis.client-type=jedis")
                 .withClassLoader(new FilteredClassLoader("redis.clients.jedis"))
                 .run(refused("has no Redis connection factory", "spring.data.redis.url"));
-        // as from a container that a test has started
+        // connection details, as a test container supplies them
         withoutLettuce(ApplicationRedisTest::unknown)
                 .withBean(DataRedisConnectionDetails.class, () -> new DataRedisConnectionDetails() {
                     @Override
@@ -318,8 +317,8 @@ class ApplicationRedisTest {
     }
 
     @Test
-    @DisplayName("with auto-reconnect, and a look often enough at which node serves a slot")
-    void optionsThatLocksNeed() {
+    @DisplayName("with auto-reconnect and a frequent refresh of the Cluster topology")
+    void enablesReconnectAndTopologyRefresh() {
         LettuceClientOptionsBuilderCustomizer own =
                 options -> options.autoReconnect(false).pingBeforeActivateConnection(false);
         runner.withPropertyValues("spring.data.redis.cluster.nodes=one:1")
@@ -340,7 +339,7 @@ class ApplicationRedisTest {
         });
     }
 
-    /** As for an application that uses Jedis or Redisson. */
+    /** Sets up an application that uses another driver, such as Jedis or Redisson. */
     private ApplicationContextRunner withoutLettuce(Supplier<RedisConnectionFactory> factory) {
         return runner.withBean(RedisConnectionFactory.class, factory);
     }

@@ -46,7 +46,7 @@ class FencingGuardBeanTest {
     private final String schema = "t" + UUID.randomUUID().toString().replace("-", "");
     private ApplicationContextRunner runner;
 
-    /** Each test in a schema of its own, which is the first on the search path: a database that nobody has prepared. */
+    /** Gives each test its own empty schema, which comes first on the search path. */
     @BeforeEach
     void createSchema() {
         PostgresServer server = PostgresServer.shared();
@@ -75,8 +75,8 @@ class FencingGuardBeanTest {
     }
 
     @Test
-    @DisplayName("is there where the application has a database, and is switched off by either property")
-    void isThere() {
+    @DisplayName("exists if the application has a database, and is switched off by either property")
+    void existsWithADatabaseUnlessDisabled() {
         runner.run(context -> assertThat(context).hasSingleBean(R2dbcFencingGuard.class));
         for (String property : new String[] {"reactive-lock.enabled", "reactive-lock.fencing.enabled"}) {
             runner.withPropertyValues(property + "=false")
@@ -93,8 +93,8 @@ class FencingGuardBeanTest {
     }
 
     @Test
-    @DisplayName("backs off before a guard of the application's")
-    void backsOff() {
+    @DisplayName("backs off if the application defines a guard")
+    void backsOffIfTheApplicationDefinesAGuard() {
         runner.withBean("own", R2dbcFencingGuard.class, () -> R2dbcFencingGuard.create(new OtherDatabase()))
                 .run(context -> assertThat(context)
                         .hasSingleBean(R2dbcFencingGuard.class)
@@ -105,7 +105,7 @@ class FencingGuardBeanTest {
     static class Shop {
         final List<String> heard = new CopyOnWriteArrayList<>();
 
-        /** Named so that it would come first, were it not for the order of initializers. */
+        /** The name would make this bean the first, so only the order of initializers puts the schema before it. */
         @Bean
         InitializingBean aFirstBeanThatWrites(R2dbcFencingGuard guard) {
             return () -> guard.advance("item:0", new FencingToken(1, new Holder(1, 1)))
@@ -133,7 +133,7 @@ class FencingGuardBeanTest {
     }
 
     @Test
-    @DisplayName("finds its schema and the application's tables prepared, in this order, and tells every observer")
+    @DisplayName("prepares its schema, then the application's tables, and notifies every observer")
     void preparesSchemaAndTables() {
         runner.withUserConfiguration(Shop.class)
                 .withConfiguration(AutoConfigurations.of(ReactiveLockAutoConfiguration.class))
@@ -165,8 +165,8 @@ class FencingGuardBeanTest {
     }
 
     @Test
-    @DisplayName("has a schema only where that is asked for, and whoever starts without one is told what to run")
-    void tellsOfMissingSchema() {
+    @DisplayName("creates its schema only on request, and names the script to run if the schema is missing")
+    void explainsAMissingSchema() {
         runner.withUserConfiguration(Shop.class).run(context -> {
             FencingGuardException failure = find(context.getStartupFailure(), FencingGuardException.class);
             FailureAnalysis analysis = analysis(failure);
@@ -187,7 +187,7 @@ class FencingGuardBeanTest {
 
     @Test
     @DisplayName("names the property of a table that cannot be enforced")
-    void namesTable() {
+    void namesThePropertyOfATableThatCannotBeEnforced() {
         runner.withPropertyValues(
                         "reactive-lock.fencing.initialize-schema=always",
                         "reactive-lock.fencing.enforce[nosuch.stock]='item:' || id")
@@ -199,8 +199,8 @@ class FencingGuardBeanTest {
     }
 
     @Test
-    @DisplayName("is refused on another database, and only where it is asked for")
-    void otherDatabase() {
+    @DisplayName("fails on an unsupported database, but only when the guard is used")
+    void failsOnAnUnsupportedDatabaseOnlyWhenUsed() {
         ApplicationContextRunner other = new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(FencingGuardAutoConfiguration.class))
                 .withBean(ConnectionFactory.class, OtherDatabase::new);

@@ -101,7 +101,7 @@ class GuardUseTest {
         }
     }
 
-    /** As an application does that does not know of the property. */
+    /** Creates the schema by hand, like an application that does not use the property. */
     @Configuration(proxyBeanMethods = false)
     static class CreatesSchemaInRunner {
         @Bean
@@ -163,7 +163,7 @@ class GuardUseTest {
 
     @Test
     @DisplayName("needs no guard and no schema for locks alone")
-    void locksAlone() {
+    void needsNoGuardForLocksAlone() {
         try (ConfigurableApplicationContext application = start(Object.class)) {
             sells(application);
             assertThat(revoked(application)).contains(RevokeStep.Kind.UNFENCED, RevokeStep.Kind.RELEASED);
@@ -175,7 +175,7 @@ class GuardUseTest {
 
     @Test
     @DisplayName("needs no PostgreSQL for locks alone")
-    void otherDatabase() {
+    void needsNoPostgresForLocksAlone() {
         try (ConfigurableApplicationContext application =
                 start(OtherDatabase.class, "reactive-lock.initialize-schema=always")) {
             sells(application);
@@ -183,8 +183,8 @@ class GuardUseTest {
     }
 
     @Test
-    @DisplayName("is fenced where the guard's schema is there, though no bean asks for the guard")
-    void schemaIsThere() {
+    @DisplayName("is fenced if the guard's schema exists, even if no bean injects the guard")
+    void fencesIfTheSchemaExists() {
         R2dbcFencingGuard migration = R2dbcFencingGuard.create(ConnectionFactories.get(
                 SERVER.r2dbcUrl() + (SERVER.r2dbcUrl().contains("?") ? "&" : "?") + "schema=" + schema));
         migration.createSchema().block(PATIENCE);
@@ -194,7 +194,7 @@ class GuardUseTest {
             assertThat(fences(application)).isOne();
             assertThat(revoked(application)).contains(RevokeStep.Kind.FENCED, RevokeStep.Kind.RELEASED);
         }
-        // of an earlier version
+        // turns it into the schema of an earlier version
         execute("DROP FUNCTION " + schema + ".fencing_guard_forget(interval, int)");
         try (ConfigurableApplicationContext application = start(Object.class)) {
             assertThat(application.getBeanFactory().containsSingleton("fencingGuard"))
@@ -206,8 +206,8 @@ class GuardUseTest {
     }
 
     @Test
-    @DisplayName("is fenced, and has all schemas, where it creates them")
-    void createsSchema() {
+    @DisplayName("is fenced if it initializes the schemas")
+    void fencesAfterCreatingTheSchema() {
         try (ConfigurableApplicationContext application =
                 start(Object.class, "reactive-lock.initialize-schema=always")) {
             sells(application);
@@ -217,9 +217,8 @@ class GuardUseTest {
 
     @Test
     @DisplayName(
-            "is not unfenced by a database that does not answer for a moment: the call fails, and the next one asks"
-                    + " again")
-    void databaseIsAway() {
+            "never runs unfenced during a database outage: the call fails, and the next call checks again")
+    void failsRatherThanRunUnfencedDuringAnOutage() {
         try (TcpProxy proxy = TcpProxy.to(SERVER.host(), SERVER.port())) {
             String url = "spring.r2dbc.url=r2dbc:postgresql://" + proxy.host() + ":" + proxy.port() + "/"
                     + SERVER.database();
@@ -247,8 +246,8 @@ class GuardUseTest {
     }
 
     @Test
-    @DisplayName("does not start where a bean asks for the guard and its schema is missing")
-    void schemaIsMissing(CapturedOutput output) {
+    @DisplayName("does not start if a bean injects the guard and the schema is missing")
+    void failsToStartIfAnInjectedGuardHasNoSchema(CapturedOutput output) {
         assertThatThrownBy(() -> start(AsksForGuard.class).close()).isInstanceOf(FencingGuardException.class);
         assertThat(output)
                 .contains("APPLICATION FAILED TO START")
@@ -257,8 +256,8 @@ class GuardUseTest {
     }
 
     @Test
-    @DisplayName("starts where its own runner or listener creates the schema, and is fenced")
-    void ownSchema() {
+    @DisplayName("starts and is fenced if its own runner or listener creates the schema")
+    void fencesIfARunnerOrListenerCreatesTheSchema() {
         for (Class<?> own : new Class<?>[] {CreatesSchemaInRunner.class, SchemaWhenReady.class}) {
             try (ConfigurableApplicationContext application = start(own)) {
                 sells(application);
@@ -282,15 +281,15 @@ class GuardUseTest {
 
     @Test
     @DisplayName("starts with a mock of the guard, as in a test")
-    void mockOfGuard(CapturedOutput output) {
+    void startsWithAMockOfTheGuard(CapturedOutput output) {
         start(MocksGuard.class).close();
 
         assertThat(output).contains("Could not verify the schema of the fencing guard");
     }
 
     @Test
-    @DisplayName("starts with an older schema, and logs what is missing")
-    void olderSchema(CapturedOutput output) {
+    @DisplayName("starts with an older schema, and logs the missing function")
+    void startsWithAnOlderSchemaAndLogsTheMissingFunction(CapturedOutput output) {
         start(AsksForGuard.class, "reactive-lock.initialize-schema=always").close();
         execute("DROP FUNCTION " + schema + ".fencing_guard_forget(interval, int)");
 

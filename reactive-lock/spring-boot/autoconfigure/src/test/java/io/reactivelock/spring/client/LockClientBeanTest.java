@@ -53,15 +53,15 @@ class LockClientBeanTest {
                 @Override
                 public void acquireStarted(Acquire acquire) {
                     HEARD.add("first");
-                    throw new IllegalStateException("to be heard of in the log only");
+                    throw new IllegalStateException("this failure is only logged");
                 }
             };
         }
     }
 
     @Test
-    @DisplayName("tells every observer, in order, whatever one of them throws")
-    void tellsEveryObserver() {
+    @DisplayName("notifies every observer in order, even if an observer throws")
+    void notifiesEveryObserverInOrderEvenIfOneThrows() {
         Observers.HEARD.clear();
         runner.withUserConfiguration(Observers.class).run(context -> {
             Boolean released = context.getBean(LockClient.class)
@@ -74,7 +74,7 @@ class LockClientBeanTest {
 
     @Configuration(proxyBeanMethods = false)
     static class Customizers {
-        static final List<String> ASKED = new ArrayList<>();
+        static final List<String> CALLS = new ArrayList<>();
 
         @Bean
         @Order(2)
@@ -92,7 +92,7 @@ class LockClientBeanTest {
             return (LockClient) Proxy.newProxyInstance(
                     LockClient.class.getClassLoader(), new Class<?>[] {LockClient.class}, (me, call, its) -> {
                         if (call.getDeclaringClass() != Object.class) {
-                            ASKED.add(name + ' ' + call.getName());
+                            CALLS.add(name + ' ' + call.getName());
                         }
                         return call.invoke(client, its);
                     });
@@ -100,18 +100,18 @@ class LockClientBeanTest {
     }
 
     @Test
-    @DisplayName("is decorated in order, and closed as decorated")
-    void isDecorated() {
-        Customizers.ASKED.clear();
+    @DisplayName("is decorated in order, and closed through its decorators")
+    void appliesDecoratorsInOrderAndClosesThroughThem() {
+        Customizers.CALLS.clear();
         runner.withUserConfiguration(Customizers.class)
                 .run(context ->
                         assertThat(context.getBean(LockClient.class).options()).isNotNull());
-        assertThat(Customizers.ASKED).containsExactly("outer options", "inner options", "outer close", "inner close");
+        assertThat(Customizers.CALLS).containsExactly("outer options", "inner options", "outer close", "inner close");
     }
 
     @Test
-    @DisplayName("leaves no client behind where a decorator throws")
-    void decoratorThrows() {
+    @DisplayName("is closed if a decorator throws")
+    void closesTheClientIfADecoratorThrows() {
         AtomicBoolean closed = new AtomicBoolean();
         LockBackend backend = new DelegatingLockBackend(InMemoryLockBackend.create()) {
             @Override
@@ -132,8 +132,8 @@ class LockClientBeanTest {
     }
 
     @Test
-    @DisplayName("takes the primary one of several backends")
-    void primaryBackend() {
+    @DisplayName("uses the primary backend if there are several")
+    void usesThePrimaryBackend() {
         runner.withBean("other", LockBackend.class, InMemoryLockBackend::create)
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(LockClient.class));
         runner.withBean(

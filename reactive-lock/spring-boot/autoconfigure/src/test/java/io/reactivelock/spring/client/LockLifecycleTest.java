@@ -42,7 +42,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import reactor.core.publisher.Mono;
 
-/** Whole applications on a real Redis, from their start to their end. */
+/** Starts and stops whole applications on a real Redis. */
 @DisplayName("The locks of an application")
 @ExtendWith(OutputCaptureExtension.class)
 class LockLifecycleTest {
@@ -116,7 +116,7 @@ class LockLifecycleTest {
     private List<String> locksOnServer() {
         try (var connection = admin.connect()) {
             RedisCommands<String, String> redis = connection.sync();
-            // of a free lock its last token is left, which is shorter
+            // a free lock keeps only its last token, which is a shorter value
             return redis.keys(prefix + ":*").stream()
                     .filter(key -> !key.endsWith("}") || redis.strlen(key) > 24)
                     .toList();
@@ -124,7 +124,7 @@ class LockLifecycleTest {
     }
 
     @Test
-    @DisplayName("C7: keep no application from closing whose event loops have ended before them")
+    @DisplayName("C7: do not block its shutdown if the event loops have already ended")
     void closesAfterItsEventLoops() throws Exception {
         ConfigurableApplicationContext application = start("reactive-lock.client.dispose-timeout=1s");
         application.getBean(LockClient.class).acquire(LockRequest.of("item:1")).block(PATIENCE);
@@ -140,7 +140,7 @@ class LockLifecycleTest {
     }
 
     @Test
-    @DisplayName("are free, and nobody waits for them, when it has closed with work in flight")
+    @DisplayName("have no holder and no waiter after it closes with work in flight")
     void closesWithWorkInFlight() throws Exception {
         CompletableFuture<Lease> held = new CompletableFuture<>();
         CompletableFuture<Object> work;
@@ -153,7 +153,7 @@ class LockLifecycleTest {
             held.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
             waiter = locks.acquire(LockRequest.of("item:1").waitTime(PATIENCE)).toFuture();
             application.getBean(LockingApplication.class).queued.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-            // who waits here for long takes its place in the server's queue
+            // a local waiter joins the server's queue after a while
             Mono.fromCallable(this::locksOnServer)
                     .filter(keys -> keys.size() == 3)
                     .repeatWhenEmpty(looks -> looks.delayElements(Duration.ofMillis(20)))
@@ -175,8 +175,8 @@ class LockLifecycleTest {
 
     @Test
     @DisplayName(
-            "are held through a pause and a stop of its context, and can be taken after it, as its templates work again")
-    void goesOnAfterPauseAndStop() {
+            "stay held through a pause and a stop of its context, and can be acquired afterwards")
+    void keepsWorkingAfterPauseAndStop() {
         try (ConfigurableApplicationContext application = start()) {
             LockClient locks = application.getBean(LockClient.class);
             Lease before = Objects.requireNonNull(
@@ -222,18 +222,18 @@ class LockLifecycleTest {
     }
 
     @Test
-    @DisplayName("cost a warning where Redis is away at the start")
+    @DisplayName("only log a warning if Redis is unreachable at startup")
     void startsWithoutRedis(CapturedOutput output) {
-        try (ConfigurableApplicationContext application = start("spring.data.redis.url=" + nobody())) {
+        try (ConfigurableApplicationContext application = start("spring.data.redis.url=" + unreachableUrl())) {
             assertThat(application.isRunning()).isTrue();
             assertThat(output).contains("the lock backend is unreachable: ", "; the first acquire tries again");
         }
     }
 
     @Test
-    @DisplayName("keep it from starting where they are required and Redis is away, and it says what to do")
+    @DisplayName("fail its startup with advice if they are required and Redis is unreachable")
     void doesNotStartWithoutRedis(CapturedOutput output) {
-        String url = nobody();
+        String url = unreachableUrl();
 
         assertThat(catchThrowableOfStart("spring.data.redis.url=" + url, "reactive-lock.warm-up=required"))
                 .isInstanceOf(StartupException.class);
@@ -244,7 +244,7 @@ class LockLifecycleTest {
     }
 
     @Test
-    @DisplayName("keep it from starting on a static list of a master and its replicas, and it says what to do")
+    @DisplayName("fail its startup with advice on a static list of a master and its replicas")
     void refusesMasterReplica(CapturedOutput output) {
         assertThat(catchThrowableOfStart("spring.data.redis.masterreplica.nodes=localhost:1,localhost:2"))
                 .asInstanceOf(InstanceOfAssertFactories.THROWABLE)
@@ -262,8 +262,8 @@ class LockLifecycleTest {
         }
     }
 
-    /** An address where nobody listens. */
-    private static String nobody() {
+    /** Returns an address on which no server listens. */
+    private static String unreachableUrl() {
         return "redis://127.0.0.1:" + Ports.free();
     }
 }

@@ -49,8 +49,8 @@ class LockPropertiesTest {
     }
 
     @Test
-    @DisplayName("leave all at the library's defaults where there are none")
-    void defaults() {
+    @DisplayName("keep the library's defaults if none is set")
+    void keepTheLibraryDefaultsIfUnset() {
         RUNNER.run(context -> {
             assertThat(context.getBean(LockClient.class).options())
                     .usingRecursiveComparison()
@@ -66,7 +66,7 @@ class LockPropertiesTest {
 
     @Test
     @DisplayName("reach the client")
-    void reachClient() {
+    void reachTheClient() {
         RUNNER.withPropertyValues(
                         "reactive-lock.client.min-back-off=3ms",
                         "reactive-lock.client.max-back-off=4ms",
@@ -86,8 +86,8 @@ class LockPropertiesTest {
     }
 
     @Test
-    @DisplayName("reach the guard, whichever of its time-outs is the longer one by default")
-    void reachGuard() {
+    @DisplayName("reach the guard, even if a timeout is set beyond the default of the other")
+    void reachTheGuard() {
         GUARD.withPropertyValues(
                         "reactive-lock.fencing.lock-timeout=40s",
                         "reactive-lock.fencing.reply-timeout=50s",
@@ -107,8 +107,8 @@ class LockPropertiesTest {
     }
 
     @Test
-    @DisplayName("give a profile what it says, and the defaults for the rest")
-    void profiles() {
+    @DisplayName("give a profile its own values, and the defaults for the rest")
+    void fillAProfileFromItsOwnValuesAndTheDefaults() {
         RUNNER.withPropertyValues(
                         "reactive-lock.defaults.lease-time=20s",
                         "reactive-lock.defaults.wait-time=2s",
@@ -127,7 +127,7 @@ class LockPropertiesTest {
                             .maxHold(Duration.ofMinutes(5))
                             .driftMargin(Duration.ofSeconds(1));
                     assertThat(profiles.request("order:42")).isEqualTo(defaults);
-                    // no order of setters alone would have taken this margin and this interval
+                    // this margin and this interval are valid only with the profile's lease time
                     assertThat(profiles.request("payments", "order:42"))
                             .isEqualTo(LockRequest.of("order:42")
                                     .leaseTime(Duration.ofSeconds(10))
@@ -145,8 +145,8 @@ class LockPropertiesTest {
     }
 
     @Test
-    @DisplayName("renew again in a profile that sets an interval, where the defaults do not renew")
-    void renewAgain() {
+    @DisplayName("enable renewal in a profile that sets an interval, even if the defaults disable it")
+    void enableRenewalInAProfileWithAnInterval() {
         RUNNER.withPropertyValues(
                         "reactive-lock.defaults.renewal=false", "reactive-lock.profiles.a.renewal-interval=1s")
                 .run(context -> {
@@ -157,7 +157,7 @@ class LockPropertiesTest {
     }
 
     @ParameterizedTest
-    @DisplayName("name the property, the value and the rule where a value is out of range")
+    @DisplayName("name the property, the value and the rule if a value is out of range")
     @CsvSource(delimiter = '|', textBlock = """
         profiles.payments.lease-time=1ms      | profiles.payments.lease-time      | PT0.001S | Lease time must be between 10ms and
         profiles.payments.hold-at-least=31s   | profiles.payments.hold-at-least   | PT31S    | at most the lease time (30s)
@@ -172,13 +172,13 @@ class LockPropertiesTest {
         client.local-hand-off-time=0ms        | client.local-hand-off-time        | PT0S     | Local hand-off time must be between 1ms
         client.dispose-timeout=0s             | client.dispose-timeout            | PT0S     | Dispose timeout must be between 1ms
         """)
-    void outOfRange(String given, String name, String value, String rule) {
+    void rejectALockValueOutOfRange(String given, String name, String value, String rule) {
         RUNNER.withPropertyValues("reactive-lock." + given).run(refuses(name, value, rule));
     }
 
     @Test
-    @DisplayName("name where a value came from that does not fit into a profile")
-    void inherited() {
+    @DisplayName("name the source of an inherited value that conflicts with a profile")
+    void nameTheSourceOfAConflictingValue() {
         RUNNER.withPropertyValues(
                         "reactive-lock.defaults.renewal-interval=10s", "reactive-lock.profiles.a.lease-time=5s")
                 .run(refuses(
@@ -198,7 +198,7 @@ class LockPropertiesTest {
     }
 
     @ParameterizedTest
-    @DisplayName("name the property of Redis and of the guard where a value is out of range")
+    @DisplayName("name the property of Redis or of the guard if a value is out of range")
     @CsvSource(delimiter = '|', textBlock = """
         key-prefix=a b                        | key-prefix                        | a b      | 1 to 64 letters, digits
         redis.legacy-key-prefix=lock          | redis.legacy-key-prefix           | lock     | must differ
@@ -210,27 +210,27 @@ class LockPropertiesTest {
         fencing.idle-in-transaction-timeout=0 | fencing.idle-in-transaction-timeout | PT0S   | Idle-in-transaction timeout must be from
         fencing.grants=0                      | fencing.grants                    | 0        | 1 or more, but was 0
         """)
-    void outOfRangeElsewhere(String given, String name, String value, String rule) {
+    void rejectARedisOrGuardValueOutOfRange(String given, String name, String value, String rule) {
         (given.startsWith("fencing") ? GUARD : ON_REDIS)
                 .withPropertyValues("reactive-lock.replicas.count=1", "reactive-lock." + given)
                 .run(refuses(name, value, rule));
     }
 
     @ParameterizedTest
-    @DisplayName("are refused where there is no such key: a typo would leave another value in force")
+    @DisplayName("reject an unknown key, because a typo would leave another value in force")
     @CsvSource({
         "defaults.lease-tme, 5s",
         "profiles.payments.lease-tme, 5s",
         "profiles.payments.waitTimes, 5s",
     })
-    void unknownKey(String name, String value) {
+    void rejectAnUnknownKey(String name, String value) {
         RUNNER.withPropertyValues(
                         "reactive-lock." + name + '=' + value, "reactive-lock.profiles.payments.lease-time=9s")
                 .run(refuses(name, value, "Use one of lease-time, wait-time"));
     }
 
     @ParameterizedTest
-    @DisplayName("switch nothing off by a value that is no \"no\"")
+    @DisplayName("reject a switch that is neither true nor false")
     @CsvSource({
         "enabled, ''",
         "enabled, on",
@@ -240,14 +240,14 @@ class LockPropertiesTest {
         "mdc.enabled, 1",
         "web.problem-details, t",
     })
-    void switches(String name, String value) {
+    void rejectASwitchThatIsNotABoolean(String name, String value) {
         RUNNER.withPropertyValues("reactive-lock." + name + '=' + value)
                 .run(refuses(name, value, "The value must be true or false."));
     }
 
     @Test
-    @DisplayName("count as unset where they are empty")
-    void empty() {
+    @DisplayName("count as unset if they are empty")
+    void countAsUnsetIfEmpty() {
         ApplicationContextRunner redis = ON_REDIS.withPropertyValues(
                 "reactive-lock.key-prefix=",
                 "reactive-lock.redis.legacy-key-prefix=",
@@ -268,7 +268,7 @@ class LockPropertiesTest {
     }
 
     @ParameterizedTest
-    @DisplayName("name a URL that is none, without its password")
+    @DisplayName("report an invalid URL without its password")
     @CsvSource(delimiter = '|', textBlock = """
         http://me:secret@host            | http://***@host
         redis://me:secret#1@host:1       | redis://***@host:1
@@ -279,7 +279,7 @@ class LockPropertiesTest {
         redis://lock_store:6379          | redis://lock_store:6379
         redis-sentinel://secret@one:1    | redis-sentinel://***@one:1
         """)
-    void urlKeepsItsPassword(String url, String shown) {
+    void reportAnInvalidUrlWithoutItsPassword(String url, String shown) {
         ON_REDIS.withPropertyValues("reactive-lock.redis.url=" + url).run(context -> {
             StartupException refusal = find(context.getStartupFailure(), StartupException.class);
             assertThat(refusal)

@@ -13,7 +13,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 class LockRedisClientTest {
     @Test
     @DisplayName("G10: a Cluster client looks for the successor of a silent master")
-    void refreshesPeriodically() {
+    void refreshesTheClusterTopologyPeriodically() {
         var factory = new LettuceConnectionFactory(new RedisClusterConfiguration(List.of("127.0.0.1:1")));
         try (AbstractRedisClient client = LockRedisClient.createClient(factory)) {
             var refresh = ((ClusterClientOptions) client.getOptions()).getTopologyRefreshOptions();

@@ -43,7 +43,7 @@ class MySqlConditionsTest {
 
     @Test
     @DisplayName("follows the URL if both SQL backends are present")
-    void byUrl() {
+    void choosesTheBackendByUrl() {
         assertBackend(runner, MySqlLockBackend.class);
         assertBackend(runner.withPropertyValues("spring.r2dbc.url=r2dbc:pool:mysql" + address), MySqlLockBackend.class);
         assertBackend(
@@ -52,14 +52,14 @@ class MySqlConditionsTest {
 
     @Test
     @DisplayName("yields to a Redis that is named for the locks, and to the application's own backend")
-    void backsOff() {
+    void yieldsToARedisUrlAndToACustomBackend() {
         assertBackend(runner.withPropertyValues("reactive-lock.redis.url=redis://localhost:1"), RedisLockBackend.class);
         assertBackend(runner.withBean(LockBackend.class, InMemoryLockBackend::create), InMemoryLockBackend.class);
     }
 
     @Test
     @DisplayName("needs the artifacts: without them, the locks stay in Redis and the database is left alone")
-    void releasedApplication() {
+    void keepsLocksInRedisWithoutTheMySqlArtifacts() {
         runner.withClassLoader(new FilteredClassLoader(
                         MySqlLockBackend.class, MySqlFencingGuard.class, PostgresLockBackend.class))
                 .withPropertyValues("reactive-lock.initialize-schema=always")
@@ -74,7 +74,7 @@ class MySqlConditionsTest {
 
     @Test
     @DisplayName("names the artifact that does not fit the database")
-    void wrongArtifact() {
+    void namesTheArtifactThatDoesNotFitTheDatabase() {
         runner.withClassLoader(new FilteredClassLoader(MySqlLockBackend.class))
                 .run(context -> assertThat(action(context.getStartupFailure()))
                         .contains("reactive-lock-mysql for MySQL and MariaDB", "remove reactive-lock-postgresql"));
@@ -85,7 +85,7 @@ class MySqlConditionsTest {
 
     @Test
     @DisplayName("names the property that breaks a rule")
-    void rules() {
+    void namesAnInvalidProperty() {
         for (String property : new String[] {"reactive-lock.mysql.claim-time", "reactive-lock.mysql.reply-timeout"}) {
             runner.withPropertyValues(property + "=0s")
                     .run(context -> assertThat(

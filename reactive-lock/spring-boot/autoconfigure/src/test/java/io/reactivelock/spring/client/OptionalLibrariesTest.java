@@ -94,10 +94,10 @@ class OptionalLibrariesTest {
             "org.springframework.transaction.");
 
     /** Loader that defines this module's classes itself, and cannot find the hidden packages. */
-    private static final class Without extends OverridingClassLoader {
+    private static final class HidingClassLoader extends OverridingClassLoader {
         private final List<String> hidden;
 
-        Without(List<String> hidden) {
+        HidingClassLoader(List<String> hidden) {
             super(OptionalLibrariesTest.class.getClassLoader());
             this.hidden = hidden;
         }
@@ -166,8 +166,8 @@ class OptionalLibrariesTest {
 
     @Test
     @DisplayName("a method takes its lock, and a failure becomes a problem detail")
-    void locksAndProblems() {
-        Without loader = new Without(ALL_BUT_WEBFLUX);
+    void locksAMethodAndWritesProblemDetails() {
+        HidingClassLoader loader = new HidingClassLoader(ALL_BUT_WEBFLUX);
         application(loader)
                 .withBean(LockBackend.class, InMemoryLockBackend::create)
                 .withBean(ServerCodecConfigurer.class, ServerCodecConfigurer::create)
@@ -196,8 +196,8 @@ class OptionalLibrariesTest {
 
     @Test
     @DisplayName("a blocking method fails at the start, and names its artifact")
-    void blockingMethod() {
-        Without loader = new Without(ALL_BUT_WEBFLUX);
+    void namesTheArtifactThatABlockingMethodNeeds() {
+        HidingClassLoader loader = new HidingClassLoader(ALL_BUT_WEBFLUX);
         application(loader)
                 .withBean(LockBackend.class, InMemoryLockBackend::create)
                 .withBean("shop", ClassUtils.resolveClassName(BlockingShop.class.getName(), loader))
@@ -208,10 +208,10 @@ class OptionalLibrariesTest {
 
     @Test
     @DisplayName("a missing client is explained, also behind other exceptions")
-    void missingClient() {
+    void explainsAMissingClient() {
         List<String> all = Stream.concat(ALL_BUT_WEBFLUX.stream(), Stream.of("org.springframework.web.reactive."))
                 .toList();
-        application(new Without(all)).run(context -> {
+        application(new HidingClassLoader(all)).run(context -> {
             Throwable missing = new NoSuchBeanDefinitionException(LockClient.class);
             Throwable failure = new IllegalStateException(
                     new LockBackendException("item", LockBackendException.Kind.PERMANENT, "failed", missing));
@@ -222,9 +222,9 @@ class OptionalLibrariesTest {
 
     @Test
     @DisplayName("a missing lock schema is found and explained without the guard")
-    void lockSchemaWithoutGuard() {
+    void explainsAMissingLockSchemaWithoutTheGuard() {
         ConnectionFactory pool = ConnectionFactories.get(PostgresServer.shared().r2dbcUrl() + "?schema=none");
-        application(new Without(List.of("io.reactivelock.fencing.", "io.reactivelock.redis.", "io.lettuce.")))
+        application(new HidingClassLoader(List.of("io.reactivelock.fencing.", "io.reactivelock.redis.", "io.lettuce.")))
                 .withBean(
                         LockBackend.class,
                         () -> PostgresLockBackend.create(pool).replyTimeout(PATIENCE))
@@ -246,12 +246,12 @@ class OptionalLibrariesTest {
         "io.r2dbc. io.reactivelock.fencing.r2dbc. org.springframework.r2dbc. org.springframework.data., 200"
     })
     @DisplayName("the locks endpoint works, and has its web page unless that library is missing")
-    void webPage(String missing, int status) {
+    void servesThePageUnlessItsLibraryIsMissing(String missing, int status) {
         List<String> hidden = Stream.of(missing, "jakarta.servlet.", "org.springframework.web.servlet.")
                 .flatMap(names -> Stream.of(names.split(" ")))
                 .toList();
         new ReactiveWebApplicationContextRunner()
-                .withClassLoader(new Without(hidden))
+                .withClassLoader(new HidingClassLoader(hidden))
                 .withUserConfiguration(WebApplication.class)
                 .withBean(LockBackend.class, InMemoryLockBackend::create)
                 .withPropertyValues("management.endpoints.web.exposure.include=locks")
@@ -272,8 +272,8 @@ class OptionalLibrariesTest {
 
     @Test
     @DisplayName("AOT processing registers the scripts")
-    void scriptHints() throws ClassNotFoundException {
-        Class<?> type = new Without(ALL_BUT_WEBFLUX).loadClass(ScriptHints.class.getName());
+    void registersResourceHintsForTheScripts() throws ClassNotFoundException {
+        Class<?> type = new HidingClassLoader(ALL_BUT_WEBFLUX).loadClass(ScriptHints.class.getName());
         RuntimeHints hints = new RuntimeHints();
 
         ((RuntimeHintsRegistrar) BeanUtils.instantiateClass(type)).registerHints(hints, null);

@@ -6,7 +6,7 @@ import io.r2dbc.spi.ConnectionFactoryMetadata;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
-/** A database that is no PostgreSQL. It gives no connection, since nothing is to ask for one. */
+/** An unsupported database. It refuses connections, because no code should open one. */
 final class OtherDatabase implements ConnectionFactory {
     @Override
     public Publisher<? extends Connection> create() {

@@ -55,7 +55,7 @@ class PostgresLockBeanTest {
         };
     }
 
-    /** In a schema of its own, which nobody has prepared. */
+    /** Returns a runner on a new, empty schema. */
     private ApplicationContextRunner unprepared() {
         runner.run(context -> DatabaseClient.create(context.getBean(ConnectionFactory.class))
                 .sql("CREATE SCHEMA " + schema)
@@ -65,8 +65,8 @@ class PostgresLockBeanTest {
     }
 
     @Test
-    @DisplayName("go on through a pause and a stop, and are free when the application has closed with work in flight")
-    void livesAndCloses() {
+    @DisplayName("survive a pause and a stop, and are free after the application closes with work in flight")
+    void surviveARestartAndAreReleasedOnClose() {
         ApplicationContextRunner prepared =
                 unprepared().withPropertyValues("reactive-lock.postgresql.initialize-schema=always");
         CompletableFuture<Lease> held = new CompletableFuture<>();
@@ -100,8 +100,8 @@ class PostgresLockBeanTest {
     }
 
     @Test
-    @DisplayName("need their schema, and say what creates it")
-    void withoutSchema() {
+    @DisplayName("need their schema, and name the method that creates it")
+    void explainAMissingSchema() {
         unprepared()
                 .run(context -> assertThatThrownBy(() -> context.getBean(LockClient.class)
                                 .withLock(ITEM, lease -> Mono.just(1))
@@ -111,8 +111,8 @@ class PostgresLockBeanTest {
     }
 
     @Test
-    @DisplayName("come before Redis, unless that is named for the locks, and back off before the application's own")
-    void conditions() {
+    @DisplayName("take precedence over Redis unless it has a lock URL, and back off for the application's own beans")
+    void takePrecedenceOverRedisButNotOverExplicitConfiguration() {
         runner.run(context -> assertThat(context)
                 .hasSingleBean(LockClient.class)
                 .hasSingleBean(PostgresLockBackend.class)
@@ -133,7 +133,7 @@ class PostgresLockBeanTest {
 
     @Test
     @DisplayName("advance the fence of the application's guard with the grant")
-    void besideTheGuard() {
+    void advanceTheFenceWithTheGrant() {
         unprepared()
                 .withConfiguration(AutoConfigurations.of(FencingGuardAutoConfiguration.class))
                 .withPropertyValues(
@@ -150,7 +150,7 @@ class PostgresLockBeanTest {
 
     @Test
     @DisplayName("name the property that breaks a rule")
-    void rules() {
+    void nameAnInvalidProperty() {
         for (String property : new String[] {"claim-time", "reply-timeout"}) {
             runner.withPropertyValues("reactive-lock.postgresql." + property + "=0s")
                     .run(context -> assertThat(

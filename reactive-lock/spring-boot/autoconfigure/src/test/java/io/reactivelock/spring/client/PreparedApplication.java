@@ -13,7 +13,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import reactor.core.publisher.Mono;
 
-/** Started by {@link AheadOfTimeTest} in a JVM of its own: takes a lock, makes the guard, ends. */
+/** Takes a lock, creates the guard and exits. {@link AheadOfTimeTest} starts it in a separate JVM. */
 @Configuration(proxyBeanMethods = false)
 @ImportAutoConfiguration({
     DataRedisAutoConfiguration.class,

@@ -21,7 +21,7 @@ import org.springframework.boot.convert.DurationStyle;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** What an editor shows of the properties, as the build generates it. */
+/** Checks the generated property metadata, which IDEs show. */
 @DisplayName("The metadata of the properties")
 class PropertyMetadataTest {
     private static final Map<String, JsonNode> PROPERTIES = new TreeMap<>();
@@ -39,8 +39,8 @@ class PropertyMetadataTest {
     }
 
     @Test
-    @DisplayName("describe each of them in a sentence")
-    void describeEach() {
+    @DisplayName("describes each property in a sentence")
+    void describesEachProperty() {
         assertThat(PROPERTIES)
                 .containsKeys("reactive-lock.enabled", "reactive-lock.profiles", "reactive-lock.fencing.enforce");
         assertThat(PROPERTIES).allSatisfy((name, property) -> {
@@ -50,8 +50,8 @@ class PropertyMetadataTest {
     }
 
     @Test
-    @DisplayName("name the defaults that hold")
-    void nameDefaults() {
+    @DisplayName("states the library's real defaults")
+    void statesTheRealDefaults() {
         LockClientOptions client = LockClientOptions.defaults();
         LockRequest request = LockRequest.of("any");
         FencingGuardOptions guard = FencingGuardOptions.defaults();
@@ -73,7 +73,7 @@ class PropertyMetadataTest {
 
         real.forEach(
                 (name, value) -> assertThat(documented(name, value)).as(name).isEqualTo(value));
-        // those without a default have none in the library either
+        // a property without a documented default has none in the library either
         assertThat(List.of("defaults.max-hold", "defaults.hold-at-least"))
                 .allSatisfy(name ->
                         assertThat(property(name).has("defaultValue")).as(name).isFalse());
@@ -82,8 +82,8 @@ class PropertyMetadataTest {
     }
 
     @Test
-    @DisplayName("have all the keys of a lock's terms that are accepted")
-    void termKeys() {
+    @DisplayName("lists every accepted key of a lock request")
+    void listsEveryKeyOfALockRequest() {
         String prefix = "reactive-lock.defaults.";
         assertThat(PROPERTIES.keySet().stream()
                         .filter(name -> name.startsWith(prefix))
@@ -92,8 +92,8 @@ class PropertyMetadataTest {
     }
 
     @Test
-    @DisplayName("hint at values where there are few, for properties that there are")
-    void hint() {
+    @DisplayName("suggests values for enumerated properties, and only for properties that exist")
+    void hasHintsOnlyForExistingProperties() {
         assertThat(HINTS)
                 .contains(
                         "reactive-lock.warm-up",

@@ -19,7 +19,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
-/** Nothing here connects. */
+/** No test here connects to a server. */
 @DisplayName("Locks in Redis")
 class RedisLockConditionsTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
@@ -30,8 +30,8 @@ class RedisLockConditionsTest {
                     ReactiveLockAutoConfiguration.class));
 
     @Test
-    @DisplayName("are there from the application's own settings, and bring nothing that it could take for its own")
-    void fromOwnSettings() {
+    @DisplayName("use the application's settings, and add no Redis bean that the application could inject by mistake")
+    void useTheApplicationsSettingsAndAddNoRedisBeans() {
         runner.run(context -> assertThat(context)
                 .hasSingleBean(LockClient.class)
                 .hasSingleBean(RedisLockBackend.class)
@@ -44,7 +44,7 @@ class RedisLockConditionsTest {
 
     @Test
     @DisplayName("are switched off by one property")
-    void switchedOff() {
+    void areDisabledByOneProperty() {
         runner.withPropertyValues("reactive-lock.enabled=false")
                 .run(context -> assertThat(context)
                         .hasNotFailed()
@@ -56,8 +56,8 @@ class RedisLockConditionsTest {
     }
 
     @Test
-    @DisplayName("back off before a backend of the application's, which the client then uses")
-    void backOffBeforeBackend() {
+    @DisplayName("back off if the application defines a backend, which the client then uses")
+    void backOffForACustomBackend() {
         runner.withBean(LockBackend.class, InMemoryLockBackend::create)
                 .run(context -> assertThat(context)
                         .hasSingleBean(LockBackend.class)
@@ -67,8 +67,8 @@ class RedisLockConditionsTest {
     }
 
     @Test
-    @DisplayName("back off before a client of the application's")
-    void backOffBeforeClient() {
+    @DisplayName("back off if the application defines a client")
+    void backOffForACustomClient() {
         runner.withBean("own", LockClient.class, () -> LockClient.create(InMemoryLockBackend.create()))
                 .run(context -> assertThat(context)
                         .hasSingleBean(LockClient.class)
@@ -80,7 +80,7 @@ class RedisLockConditionsTest {
 
     @Test
     @DisplayName("need the backend's jar")
-    void needJar() {
+    void needTheBackendsJar() {
         runner.withClassLoader(new FilteredClassLoader(RedisLockBackend.class))
                 .run(context -> assertThat(context)
                         .hasNotFailed()
@@ -90,7 +90,7 @@ class RedisLockConditionsTest {
 
     @Test
     @DisplayName("need either Boot's Redis or a URL of their own")
-    void needAddress() {
+    void needBootsRedisOrTheirOwnUrl() {
         ApplicationContextRunner bare = new ApplicationContextRunner()
                 .withConfiguration(
                         AutoConfigurations.of(RedisLockAutoConfiguration.class, ReactiveLockAutoConfiguration.class));
@@ -106,8 +106,8 @@ class RedisLockConditionsTest {
     }
 
     @Test
-    @DisplayName("go to their own URL before the application's Redis")
-    void ownUrlFirst() {
+    @DisplayName("prefer their own URL to the application's Redis")
+    void preferTheirOwnUrl() {
         runner.withPropertyValues("reactive-lock.redis.url=redis://localhost:1")
                 .run(context ->
                         assertThat(context).hasSingleBean(LockClient.class).doesNotHaveBean(LockRedisClient.class));
@@ -117,8 +117,8 @@ class RedisLockConditionsTest {
     }
 
     @Test
-    @DisplayName("refuse replicas to wait for on a Cluster, by name of the property")
-    void replicasOnCluster() {
+    @DisplayName("reject waiting for replicas on a Cluster")
+    void rejectWaitingForReplicasOnACluster() {
         runner.withPropertyValues("spring.data.redis.cluster.nodes=one:1", "reactive-lock.replicas.count=1")
                 .run(context -> assertThat(context.getStartupFailure())
                         .rootCause()

@@ -25,8 +25,8 @@ import org.springframework.boot.test.context.assertj.AssertableApplicationContex
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import reactor.core.publisher.Mono;
 
-/** The same properties that give an application its Redis give it its locks, however that Redis is deployed. */
-@DisplayName("Locks by the application's settings")
+/** Checks that the application's own Redis properties also configure its locks, on each kind of deployment. */
+@DisplayName("Locks configured by the application's settings")
 class RedisTopologiesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -39,8 +39,8 @@ class RedisTopologiesTest {
             .withPropertyValues("reactive-lock.key-prefix=t" + UUID.randomUUID());
 
     @Test
-    @DisplayName("work on a Cluster, wherever a lock's slot is")
-    void cluster() {
+    @DisplayName("work on a Cluster, for locks in different slots")
+    void workOnACluster() {
         try (RedisCluster cluster = RedisCluster.start()) {
             runner.withPropertyValues("spring.data.redis.cluster.nodes=127.0.0.1:" + cluster.port(0))
                     .run(context -> {
@@ -53,7 +53,7 @@ class RedisTopologiesTest {
 
     @Test
     @DisplayName("work behind Sentinel")
-    void sentinel() {
+    void workBehindSentinel() {
         try (RedisSentinel sentinel = RedisSentinel.start()) {
             // redis-sentinel://one:1,two:2#name
             String uri = sentinel.uri();
@@ -68,8 +68,8 @@ class RedisTopologiesTest {
     }
 
     @Test
-    @DisplayName("work over TLS, by an SSL bundle, with a user and a password")
-    void tls() throws Exception {
+    @DisplayName("work over TLS, with an SSL bundle, a user and a password")
+    void workOverTls() throws Exception {
         X509Bundle bundle = new CertificateBuilder()
                 .subject("CN=localhost")
                 .addSanDnsName("localhost")

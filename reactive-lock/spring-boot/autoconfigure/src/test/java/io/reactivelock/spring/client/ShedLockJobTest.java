@@ -114,7 +114,7 @@ class ShedLockJobTest {
 
     @Test
     @DisplayName("runs on one of them at a time, on Redis")
-    void onRedis() {
+    void runsOnOneInstanceAtATimeOnRedis() {
         runsOnOneInstance(
                 new ApplicationContextRunner()
                         .withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
@@ -125,7 +125,7 @@ class ShedLockJobTest {
 
     @Test
     @DisplayName("runs on one of them at a time, on PostgreSQL")
-    void onPostgres() {
+    void runsOnOneInstanceAtATimeOnPostgres() {
         PostgresServer server = PostgresServer.shared();
         ApplicationContextRunner database = new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(R2dbcAutoConfiguration.class))

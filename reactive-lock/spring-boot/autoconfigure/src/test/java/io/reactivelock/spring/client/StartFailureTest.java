@@ -36,8 +36,8 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
-/** What somebody reads whose application does not start. */
-@DisplayName("An application that does not start says why, and what to do")
+/** Checks the report that a user reads when the application does not start. */
+@DisplayName("A failed startup reports its cause and a remedy for")
 @ExtendWith(OutputCaptureExtension.class)
 class StartFailureTest {
     @Configuration(proxyBeanMethods = false)
@@ -90,7 +90,7 @@ class StartFailureTest {
 
     @Test
     @DisplayName("no Redis")
-    void noRedis(CapturedOutput output) {
+    void explainsAMissingRedis(CapturedOutput output) {
         assertFails(new Class<?>[] {WantsLocks.class});
         assertThat(output)
                 .contains("A bean of type io.reactivelock.LockClient is required, but none is available: no Redis"
@@ -101,7 +101,7 @@ class StartFailureTest {
 
     @Test
     @DisplayName("locks in PostgreSQL without R2DBC")
-    void noConnectionFactory(CapturedOutput output) {
+    void explainsAMissingConnectionFactory(CapturedOutput output) {
         ClassLoader before = ClassUtils.overrideThreadContextClassLoader(
                 new FilteredClassLoader(RedisLockBackend.class, JdbcLockBackend.class));
         try {
@@ -114,21 +114,21 @@ class StartFailureTest {
 
     @Test
     @DisplayName("locks switched off")
-    void switchedOff(CapturedOutput output) {
+    void explainsDisabledLocks(CapturedOutput output) {
         assertFails(new Class<?>[] {WantsLocks.class, BootsRedis.class}, "reactive-lock.enabled=false");
         assertThat(output).contains("reactive-lock.enabled is false").contains("Remove that property");
     }
 
     @Test
     @DisplayName("several backends")
-    void severalBackends(CapturedOutput output) {
+    void explainsSeveralBackends(CapturedOutput output) {
         assertFails(new Class<?>[] {WantsLocks.class, TwoBackends.class});
         assertThat(output).contains("there are several beans of type").contains("Mark one of them as @Primary");
     }
 
     @Test
     @DisplayName("no database")
-    void noDatabase(CapturedOutput output) {
+    void explainsAMissingDatabase(CapturedOutput output) {
         assertFails(new Class<?>[] {WantsGuard.class});
         assertThat(output)
                 .contains("A bean of type io.reactivelock.fencing.FencingGuard is required")
@@ -137,7 +137,7 @@ class StartFailureTest {
 
     @Test
     @DisplayName("guard switched off")
-    void guardSwitchedOff(CapturedOutput output) {
+    void explainsADisabledGuard(CapturedOutput output) {
         assertFails(
                 new Class<?>[] {WantsR2dbcGuard.class, BootsR2dbc.class},
                 "spring.r2dbc.url=r2dbc:postgresql://localhost:1/shop",
@@ -147,7 +147,7 @@ class StartFailureTest {
 
     @Test
     @DisplayName("a value out of range")
-    void outOfRange(CapturedOutput output) {
+    void explainsAValueOutOfRange(CapturedOutput output) {
         assertFails(
                 new Class<?>[] {WantsLocks.class, BootsRedis.class}, "reactive-lock.profiles.payments.lease-time=1ms");
         assertThat(output)
@@ -156,8 +156,8 @@ class StartFailureTest {
     }
 
     @Test
-    @DisplayName("a URL of the locks that is none")
-    void noRedisUrl(CapturedOutput output) {
+    @DisplayName("an invalid Redis URL")
+    void explainsAnInvalidRedisUrl(CapturedOutput output) {
         assertFails(new Class<?>[] {WantsLocks.class}, "reactive-lock.redis.url=localhost:6379");
         assertThat(output)
                 .contains("APPLICATION FAILED TO START")
@@ -165,7 +165,7 @@ class StartFailureTest {
                 .contains("Use a URI such as redis://localhost:6379");
     }
 
-    /** In a schema of its own, by a user who may only look into it. */
+    /** Returns the properties for a new schema and a user without the right to create objects in it. */
     private static String[] withoutRights() {
         PostgresServer server = PostgresServer.shared();
         String user = "u" + UUID.randomUUID().toString().replace("-", "");
@@ -197,7 +197,7 @@ class StartFailureTest {
         "reactive-lock.fencing.initialize-schema, fencing_guard.sql of fencing-guard-postgresql",
         "reactive-lock.postgresql.initialize-schema, reactive_lock.sql of reactive-lock-postgresql"
     })
-    void noRight(String property, String resource, CapturedOutput output) {
+    void explainsAMissingPermission(String property, String resource, CapturedOutput output) {
         Class<?> subject = property.contains("fencing") ? WantsR2dbcGuard.class : LocksInPostgres.class;
         assertFails(
                 new Class<?>[] {subject, BootsR2dbc.class},
@@ -210,7 +210,7 @@ class StartFailureTest {
 
     @Test
     @DisplayName("locks in PostgreSQL without their schema")
-    void noLockSchema(CapturedOutput output) {
+    void explainsAMissingLockSchema(CapturedOutput output) {
         assertFails(new Class<?>[] {LocksInPostgres.class, BootsR2dbc.class}, withoutRights());
         assertThat(output)
                 .contains("The schema of the locks is missing or outdated")
@@ -230,14 +230,14 @@ class StartFailureTest {
 
     @Test
     @DisplayName("the application's own PostgreSQL backend without its schema")
-    void noSchemaForAnOwnBackend(CapturedOutput output) {
+    void explainsAMissingSchemaOfACustomBackend(CapturedOutput output) {
         assertFails(new Class<?>[] {OwnPostgresBackend.class}, "reactive-lock.initialize-schema=always");
         assertThat(output).contains("The schema of the locks is missing or outdated");
     }
 
     @Test
-    @DisplayName("a database that is away when the schema is to be created")
-    void databaseIsAway(CapturedOutput output) {
+    @DisplayName("a database that is unreachable when the schema is created")
+    void explainsAnUnreachableDatabase(CapturedOutput output) {
         String away = "spring.r2dbc.url=r2dbc:postgresql://127.0.0.1:" + Ports.free() + "/shop";
         for (Class<?> subject : new Class<?>[] {WantsR2dbcGuard.class, LocksInPostgres.class}) {
             assertFails(

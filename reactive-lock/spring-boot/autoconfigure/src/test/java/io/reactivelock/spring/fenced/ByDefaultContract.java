@@ -109,7 +109,7 @@ abstract class ByDefaultContract {
 
     @ParameterizedTest
     @MethodSource("writers")
-    void holderWrites(Supplier<Mono<?>> write) {
+    void theHolderCanWrite(Supplier<Mono<?>> write) {
         bank.inTransaction(account, write).block(PATIENCE);
         bank.underLock(account, write).block(PATIENCE);
 
@@ -241,7 +241,7 @@ abstract class ByDefaultContract {
         assertThat(get(count("journal"))).isZero();
     }
 
-    /** jOOQ 3.19 subscribes to the factory without the Reactor Context, so its connection shows no lease. */
+    /** jOOQ 3.19 subscribes to the factory without the Reactor Context, so its connection has no lease. */
     @Test
     void onlyAnEnforcedTableStopsJooqOnTheFactory() {
         create("stock").then(guard.enforce("stock", "account")).block(PATIENCE);
@@ -364,7 +364,7 @@ abstract class ByDefaultContract {
         assertThat(stored()).isZero();
     }
 
-    /** Another process advances the fence, while the subscriber still believes in its lease. */
+    /** Advances the fence as another process would, while the subscriber still considers its lease valid. */
     private Mono<Void> overtake(String name) {
         return Mono.deferContextual(context -> {
             long token = Lease.current(context, name).orElseThrow().token().value();

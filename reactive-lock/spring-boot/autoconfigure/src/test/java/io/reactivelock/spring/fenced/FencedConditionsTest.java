@@ -28,7 +28,7 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 import reactor.core.publisher.Mono;
 
-/** When the parts are there, and what does not start. Nothing here connects. */
+/** Checks which fencing beans are configured, and which mistakes fail the startup. No test here connects. */
 class FencedConditionsTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(
@@ -39,7 +39,7 @@ class FencedConditionsTest {
             runner.withBean(R2dbcFencingGuard.class, () -> R2dbcFencingGuard.create(Connections.FACTORY));
 
     @Test
-    void byDefaultRepositoriesAreFencedAndTransactionsAreBoots() {
+    void fencesRepositoriesAndKeepsBootsTransactionManagerByDefault() {
         guarded.run(context -> {
             assertThat(context).hasSingleBean(FencedRepositories.class).hasSingleBean(RefusalTranslator.class);
             assertThat(context.getBean(ReactiveTransactionManager.class))
@@ -49,14 +49,14 @@ class FencedConditionsTest {
     }
 
     @Test
-    void transactionsAreFencedWhereTheApplicationAsks() {
+    void fencesTransactionsIfThePropertyIsSet() {
         guarded.withPropertyValues("reactive-lock.fencing.transactions=true")
                 .run(context -> assertThat(context.getBean(ReactiveTransactionManager.class))
                         .isInstanceOf(FencedTransactionManager.class));
     }
 
     @Test
-    void aTransactionManagerOfTheApplicationStays() {
+    void keepsTheApplicationsTransactionManager() {
         ReactiveTransactionManager own = mock(ReactiveTransactionManager.class);
 
         guarded.withPropertyValues("reactive-lock.fencing.transactions=true")
@@ -72,7 +72,7 @@ class FencedConditionsTest {
     }
 
     @Test
-    void oneSwitchTurnsAllOff() {
+    void registersNothingWhenLocksAreDisabled() {
         guarded.withPropertyValues("reactive-lock.enabled=false", "reactive-lock.fencing.transactions=true")
                 .run(context -> {
                     assertThat(context)
@@ -84,14 +84,14 @@ class FencedConditionsTest {
     }
 
     @Test
-    void withoutTheGuardOnTheClassPathNothingIsThere() {
+    void backsOffWithoutTheGuardOnTheClassPath() {
         runner.withClassLoader(new FilteredClassLoader("io.reactivelock.fencing"))
                 .withPropertyValues("reactive-lock.fencing.transactions=true")
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(FencedAutoConfiguration.class));
     }
 
     @Test
-    void withoutSpringsR2dbcNothingIsThere() {
+    void backsOffWithoutSpringR2dbc() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(FencedAutoConfiguration.class))
                 .withClassLoader(new FilteredClassLoader("org.springframework.r2dbc"))
@@ -99,7 +99,7 @@ class FencedConditionsTest {
     }
 
     @Test
-    void withoutSpringDataTransactionsAreFencedAllTheSame() {
+    void fencesTransactionsWithoutSpringData() {
         guarded.withClassLoader(new FilteredClassLoader("org.springframework.data"))
                 .withPropertyValues("reactive-lock.fencing.transactions=true")
                 .run(context -> {
@@ -111,26 +111,26 @@ class FencedConditionsTest {
 
     @Test
     void aFencedRepositoryNeedsAGuard() {
-        fails(runner, Reactive.class, "Reactive is @Fenced, which needs a bean of type R2dbcFencingGuard");
+        assertStartupFails(runner, Reactive.class, "Reactive is @Fenced, which needs a bean of type R2dbcFencingGuard");
     }
 
     @Test
-    void aMethodThatIsNotReactiveDoesNotStart() {
-        fails(guarded, Blocking.class, "Blocking.saveNow is @Fenced and must return a Mono");
+    void rejectsANonReactiveMethodAtStartup() {
+        assertStartupFails(guarded, Blocking.class, "Blocking.saveNow is @Fenced and must return a Mono");
     }
 
     @Test
-    void anExpressionThatIsNoneDoesNotStart() {
-        fails(guarded, BadExpression.class, "BadExpression.save: \"'item:' +\" is not a valid expression");
+    void rejectsAnInvalidExpressionAtStartup() {
+        assertStartupFails(guarded, BadExpression.class, "BadExpression.save: \"'item:' +\" is not a valid expression");
     }
 
     @Test
-    void aTextWithoutAnythingToComputeDoesNotStart() {
-        fails(guarded, NotComputed.class, "write a computed name as in \"item:#{#sku}\"");
+    void rejectsAResourceWithoutAnExpressionAtStartup() {
+        assertStartupFails(guarded, NotComputed.class, "write a computed name as in \"item:#{#sku}\"");
     }
 
     @Test
-    void fencedOnSomethingElseDoesNotStart() {
+    void rejectsFencedOnABeanThatIsNotARepository() {
         guarded.withBean(Service.class)
                 .run(context -> assertThat(context)
                         .getFailure()
@@ -138,7 +138,8 @@ class FencedConditionsTest {
                         .hasMessageContaining("but was found on " + Service.class.getName()));
     }
 
-    private static void fails(ApplicationContextRunner runner, Class<? extends Repository<?, ?>> type, String message) {
+    private static void assertStartupFails(
+            ApplicationContextRunner runner, Class<? extends Repository<?, ?>> type, String message) {
         runner.withConfiguration(AutoConfigurations.of(DataR2dbcAutoConfiguration.class))
                 .withBean("repository", R2dbcRepositoryFactoryBean.class, type)
                 .withInitializer(context ->

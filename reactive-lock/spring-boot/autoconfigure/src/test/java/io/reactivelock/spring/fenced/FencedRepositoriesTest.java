@@ -48,7 +48,7 @@ class FencedRepositoriesTest {
     }
 
     @BeforeEach
-    void forget() {
+    void clearChecks() {
         shop.checks.clear();
     }
 
@@ -57,7 +57,7 @@ class FencedRepositoriesTest {
         shop.requireAllConnections();
     }
 
-    /** Each kind of write that a repository has, to an item with 5 units. */
+    /** Returns each kind of repository write, applied to an item with 5 units. */
     static Stream<Function<String, Mono<?>>> writes() {
         Stream<Function<String, Mono<?>>> ofJava = Stream.of(
                 sku -> shop.items.add(sku, 1),
@@ -90,7 +90,7 @@ class FencedRepositoriesTest {
         return Stream.concat(ofJava, new CoroutineItemsCaller(shop.coroutines).writes().stream());
     }
 
-    /** As of a stream. */
+    /** Returns an iterable that can be iterated only once, like a stream. */
     @SuppressWarnings("StreamToIterable") // the test needs a second iteration to fail
     private static <T> Iterable<T> onlyOnce(T element) {
         return Stream.of(element)::iterator;
@@ -119,7 +119,7 @@ class FencedRepositoriesTest {
         assertThatThrownBy(() -> write.apply(sku).hasElement().block(PATIENCE))
                 .isInstanceOf(UnfencedWriteException.class)
                 .hasMessageContaining("no lease")
-                // a coroutine makes a copy of it
+                // a coroutine wraps the exception in a copy
                 .satisfies(e -> assertThat(NestedExceptionUtils.getMostSpecificCause(e))
                         .isInstanceOf(UnfencedWriteException.class));
 
@@ -129,7 +129,7 @@ class FencedRepositoriesTest {
 
     @ParameterizedTest
     @MethodSource("writes")
-    void aHolderWhoseTimeIsOverIsRefused(Function<String, Mono<?>> write) {
+    void refusesAStaleHolder(Function<String, Mono<?>> write) {
         String sku = shop.stocked(5);
 
         assertThatThrownBy(() -> shop.under(
@@ -144,7 +144,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void aLeaseOfAnotherNameIsNone() {
+    void refusesALeaseOfAnotherLock() {
         String sku = shop.stocked(5);
 
         assertThatThrownBy(
@@ -155,7 +155,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void aResultThatCarriesNoContextIsRefusedWithTheReason() {
+    void explainsAReturnTypeThatCarriesNoContext() {
         String sku = shop.stocked(5);
 
         assertThatThrownBy(() -> shop.under(
@@ -178,7 +178,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void theOuterLockOfTwoIsFound() {
+    void findsTheOuterOfTwoNestedLeases() {
         String sku = shop.stocked(5);
 
         shop.under(sku, outer -> shop.under(sku(), inner -> shop.items.add(sku, 1)))
@@ -211,7 +211,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void oneOfSeveralThatHasNoLeaseRefusesAll() {
+    void refusesAllWritesIfOneResourceHasNoLease() {
         String one = shop.stocked(5);
         String two = shop.stocked(5);
 
@@ -228,7 +228,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void whereNothingIsToBeWrittenNothingIsChecked() {
+    void checksNothingForAnEmptyWrite() {
         assertThat(shop.items.saveAll(List.of()).collectList().block(PATIENCE)).isEmpty();
         assertThat(shop.items.saveAll(Flux.<FencedItem>empty()).collectList().block(PATIENCE))
                 .isEmpty();
@@ -236,7 +236,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void anExpressionThatCannotNameTheRowIsNoSilentPass() {
+    void failsIfTheExpressionCannotNameTheRow() {
         String sku = shop.stocked(5);
 
         assertThatThrownBy(() ->
@@ -261,7 +261,7 @@ class FencedRepositoriesTest {
         assertThatThrownBy(() ->
                         shop.notes.save(new FencedNote(id, sku, "changed")).block(PATIENCE))
                 .isInstanceOf(UnfencedWriteException.class);
-        // by the id alone nobody knows the lock
+        // the id alone does not identify the lock
         assertThatThrownBy(() ->
                         shop.under(sku, lease -> shop.notes.deleteById(id)).block(PATIENCE))
                 .isInstanceOf(IllegalStateException.class);
@@ -271,7 +271,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void theVersionGoesOnWorking() {
+    void keepsOptimisticLockingWorking() {
         String sku = shop.stocked(5);
         FencedItem old = get(shop.items.findById(sku));
 
@@ -283,7 +283,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void everySubscriptionIsAnAttempt() {
+    void checksEachSubscription() {
         String sku = shop.stocked(5);
         Mono<Integer> write = shop.items.add(sku, 1);
 
@@ -294,7 +294,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void theTransactionAroundIsJoined() {
+    void joinsTheSurroundingTransaction() {
         String sku = shop.stocked(5);
 
         assertThatThrownBy(() -> shop.under(
@@ -318,7 +318,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void withoutATransactionAroundAFailedStreamLeavesNothing() {
+    void rollsBackAFailedStreamWithoutASurroundingTransaction() {
         String one = shop.stocked(5);
         String two = shop.stocked(5);
         FencedItem old = get(shop.items.findById(two));
@@ -338,7 +338,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void aReadOnlyTransactionTakesNoWrite() {
+    void refusesAWriteInAReadOnlyTransaction() {
         String sku = shop.stocked(5);
 
         assertThatThrownBy(() -> shop.under(sku, lease -> shop.items.add(sku, 1).as(shop.readOnly()::transactional))
@@ -364,7 +364,7 @@ class FencedRepositoriesTest {
         assertThat(shop.units(sku)).isEqualTo(7);
     }
 
-    /** A write in a transaction of its own, whatever is around it. */
+    /** Returns a write that runs in a new transaction (REQUIRES_NEW). */
     private Mono<Integer> independent(String sku) {
         return shop.items
                 .add(sku, 1)
@@ -372,7 +372,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void aTransactionOfItsOwnOutlivesTheOneAround() {
+    void aNewTransactionCommitsEvenIfTheOuterOneRollsBack() {
         String sku = shop.stocked(5);
         Mono<Integer> independent = independent(sku);
 
@@ -388,7 +388,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void aTransactionOfItsOwnWaitsInVainForTheFenceOfTheOneAround() {
+    void aNewTransactionTimesOutOnTheFenceOfTheOuterOne() {
         String sku = shop.stocked(5);
         Mono<Integer> independent = independent(sku);
 
@@ -405,7 +405,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void manyBuyersOfAFewUnitsGetExactlyThese() {
+    void concurrentBuyersGetExactlyTheStock() {
         String sku = shop.stocked(20);
 
         Long sold = Flux.range(0, 60)
@@ -425,7 +425,7 @@ class FencedRepositoriesTest {
         assertThat(shop.units(sku)).isZero();
     }
 
-    /** {@link #noConnectionIsLeft} is the other half. */
+    /** {@link #noConnectionIsLeft} checks the connections afterwards. */
     @Test
     void aCancelAtAnyMomentLeavesNoConnectionAndNoLock() {
         String sku = shop.stocked(1_000);
@@ -438,7 +438,7 @@ class FencedRepositoriesTest {
     }
 
     @Test
-    void aHolderThatHasNotAdvancedIsToldTo() {
+    void tellsAHolderToAdvanceTheFenceFirst() {
         String sku = sku();
 
         assertThatThrownBy(() -> shop.locks

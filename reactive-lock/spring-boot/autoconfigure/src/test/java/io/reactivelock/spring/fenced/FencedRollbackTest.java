@@ -27,7 +27,7 @@ class FencedRollbackTest {
 
     @Test
     @DisplayName("C5, E1: commits no statement that crosses a cancel")
-    void crossingStatement() {
+    void commitsNoStatementThatCrossesACancel() {
         String sku = shop.stocked(5);
 
         long rows = shop.rowsOfCrossingInsert(
@@ -39,7 +39,7 @@ class FencedRollbackTest {
 
     @Test
     @DisplayName("commits a first fenced write that a callback makes just before the commit")
-    void writeBeforeCommit() {
+    void commitsAFencedWriteFromABeforeCommitCallback() {
         String sku = shop.stocked(5);
         TransactionSynchronization callback = new TransactionSynchronization() {
             @Override

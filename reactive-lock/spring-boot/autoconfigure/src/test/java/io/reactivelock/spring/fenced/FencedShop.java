@@ -52,9 +52,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/**
- * A shop whose tables refuse whatever did not pass the guard, so that each write that gets through proves that it did.
- */
+/** A shop whose tables are enforced, so every stored write has passed the guard. */
 final class FencedShop implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final int POOL = 6;
@@ -100,7 +98,7 @@ final class FencedShop implements AutoCloseable {
         createTables(client, guard);
     }
 
-    /** Once in a JVM: applications of several tests share the tables, and no rows. */
+    /** Creates the tables once per JVM. The applications of several tests share tables, but no rows. */
     private static synchronized void createTables(DatabaseClient client, R2dbcFencingGuard guard) {
         if (!Tables.created) {
             guard.createSchema().block(PATIENCE);
@@ -136,7 +134,7 @@ final class FencedShop implements AutoCloseable {
         return UUID.randomUUID().toString();
     }
 
-    /** A new item, of whose lock nothing is left. */
+    /** Creates an item, and clears the checks that its creation recorded. */
     String stocked(int units) {
         String sku = sku();
         under(sku, lease -> items.save(new FencedItem(sku, units))).block(PATIENCE);
@@ -152,7 +150,7 @@ final class FencedShop implements AutoCloseable {
         return LockRequest.of("item:" + sku).waitTime(PATIENCE);
     }
 
-    /** Somebody else becomes the holder, while this one believes that it holds. */
+    /** Advances the fence as a later holder would, while the given lease still looks valid. */
     Mono<Void> overtake(Lease lease) {
         return guard.advance(lease.name(), new FencingToken(lease.token().value() + 1, new Holder(1, 1)));
     }
@@ -180,7 +178,7 @@ final class FencedShop implements AutoCloseable {
         return TransactionalOperator.create(bean(ReactiveTransactionManager.class), definition);
     }
 
-    /** Again and again, each time a little later, until the work is done before. */
+    /** Runs the work repeatedly and cancels it a little later each time, until it has completed five times. */
     static void cancelAtAnyMoment(Mono<?> work) {
         int done = 0;
         for (int steps = 0; done < 5; steps += 100 + steps / 16) {
@@ -201,7 +199,7 @@ final class FencedShop implements AutoCloseable {
                 .one());
     }
 
-    /** Ends only when nobody has a connection any more; and no transaction is open on any. */
+    /** Waits until all connections are back in the pool, and asserts that none has an open transaction. */
     void requireAllConnections() {
         List<Boolean> free = Flux.range(0, POOL)
                 .flatMap(i -> connections().create(), POOL)
@@ -226,7 +224,7 @@ final class FencedShop implements AutoCloseable {
     }
 
     private static final class Tables {
-        /** Guarded by the class around. */
+        /** Guarded by the enclosing class's monitor. */
         static boolean created;
     }
 
@@ -313,7 +311,7 @@ final class FencedShop implements AutoCloseable {
         }
     }
 
-    /** The resource is written as the lock name of a method. */
+    /** The resource is a template, like the lock name in {@code @Locked}. */
     @Fenced(resource = "item:#{#sku}")
     interface ItemsByTemplate extends ReactiveCrudRepository<FencedItem, String> {
         @Modifying

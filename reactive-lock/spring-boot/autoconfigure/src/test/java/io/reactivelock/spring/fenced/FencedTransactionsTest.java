@@ -39,7 +39,7 @@ class FencedTransactionsTest {
     }
 
     @BeforeEach
-    void forget() {
+    void clearChecks() {
         shop.checks.clear();
     }
 
@@ -57,12 +57,12 @@ class FencedTransactionsTest {
     }
 
     @Test
-    void theManagerTakesThePlaceOfBoots() {
+    void replacesBootsTransactionManager() {
         assertThat(shop.bean(ReactiveTransactionManager.class)).isInstanceOf(FencedTransactionManager.class);
     }
 
     @Test
-    void whateverIsWrittenInATransactionIsFenced() {
+    void fencesEveryWriteInATransaction() {
         String sku = shop.stocked(5);
 
         shop.under(sku, lease -> add(sku).then(shop.unfenced.add(sku, 1)).as(shop.transaction()::transactional))
@@ -73,7 +73,7 @@ class FencedTransactionsTest {
     }
 
     @Test
-    void withoutALeaseTransactionsAreAsTheyWere() {
+    void leavesATransactionWithoutALeaseUnchecked() {
         String sku = shop.stocked(5);
 
         shop.client
@@ -88,7 +88,7 @@ class FencedTransactionsTest {
     }
 
     @Test
-    void aHolderWhoseTimeIsOverIsToldSoBeforeItsWorkBegins() {
+    void refusesAStaleHolderBeforeItsWorkBegins() {
         String sku = shop.stocked(5);
         AtomicBoolean begun = new AtomicBoolean();
 
@@ -119,7 +119,7 @@ class FencedTransactionsTest {
     }
 
     @Test
-    void aTransactionOfItsOwnDoesNotWaitForTheOneAround() {
+    void aNewTransactionDoesNotWaitForTheOuterOne() {
         String sku = shop.stocked(5);
         Mono<Void> logged = shop.client
                 .sql("INSERT INTO plain_log VALUES ('" + sku + "')")
@@ -134,7 +134,7 @@ class FencedTransactionsTest {
     }
 
     @Test
-    void aSavepointIsBehindTheCheck() {
+    void checksBeforeASavepoint() {
         String sku = shop.stocked(5);
         Mono<Long> nested = add(sku).as(shop.transaction(TransactionDefinition.PROPAGATION_NESTED)::transactional);
 
@@ -143,7 +143,7 @@ class FencedTransactionsTest {
         assertThat(shop.units(sku)).isEqualTo(6);
     }
 
-    /** {@link #noConnectionIsLeft} is the other half. */
+    /** {@link #noConnectionIsLeft} makes the assertion. */
     @Test
     void aCancelAtAnyMomentLeavesNoTransactionOpen() {
         String sku = shop.stocked(0);
@@ -198,7 +198,7 @@ class FencedTransactionsTest {
     }
 
     @Test
-    void fencedRepositoriesWorkInsideAndOutside() {
+    void fencedRepositoriesWorkInsideAndOutsideATransaction() {
         String sku = shop.stocked(5);
 
         shop.under(

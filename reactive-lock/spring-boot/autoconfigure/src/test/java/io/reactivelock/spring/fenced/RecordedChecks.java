@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** What was checked together, call by call. */
+/** Records the resources that the guard checks in each call. */
 final class RecordedChecks {
     private final List<Set<String>> checks = new CopyOnWriteArrayList<>();
 

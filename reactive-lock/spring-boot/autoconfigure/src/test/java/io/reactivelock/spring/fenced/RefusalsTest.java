@@ -31,7 +31,7 @@ import org.springframework.transaction.TransactionDefinition;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** What refused writes are called, whoever sends them; and how a check joins a transaction of Spring's. */
+/** Checks the exceptions for refused writes on each API, and how a check joins a Spring transaction. */
 class RefusalsTest {
     private static FencedShop shop;
 
@@ -52,7 +52,7 @@ class RefusalsTest {
 
     private static final String ADD = "UPDATE fenced_item SET units = units + 1 WHERE sku = ";
 
-    /** Each way to write without a guard. */
+    /** Returns each way to write without the guard. */
     static Stream<Function<String, Mono<?>>> writes() {
         return Stream.of(
                 sku -> shop.unfenced.add(sku, 1),
@@ -91,7 +91,7 @@ class RefusalsTest {
 
     @ParameterizedTest
     @MethodSource("writes")
-    void anUnfencedWriteIsCalledOne(Function<String, Mono<?>> write) {
+    void translatesAnUnfencedWrite(Function<String, Mono<?>> write) {
         String sku = shop.stocked(5);
 
         assertThatThrownBy(() -> write.apply(sku).block(PATIENCE))
@@ -102,7 +102,7 @@ class RefusalsTest {
     }
 
     @Test
-    void aRowThatIsLockedIsCalledOne() {
+    void translatesALockedRow() {
         String sku = shop.stocked(5);
         String select = "SELECT units FROM fenced_item WHERE sku = '" + sku + "' FOR UPDATE NOWAIT";
         Mono<Integer> locked = shop.client.sql(select).mapValue(Integer.class).one();
@@ -116,7 +116,7 @@ class RefusalsTest {
     }
 
     @Test
-    void aStaleTokenIsCalledOneAlsoWhereSqlOfOnesOwnMeetsIt() {
+    void translatesAStaleTokenErrorFromPlainSql() {
         String raise = "DO $$ BEGIN RAISE EXCEPTION 'token 1 of resource \"item:7\" is stale: the highest is 2'"
                 + " USING ERRCODE = 'FG001'; END $$";
 
@@ -126,7 +126,7 @@ class RefusalsTest {
     }
 
     @Test
-    void otherErrorsAreSpringsOwn() {
+    void leavesOtherErrorsToSpring() {
         String sku = shop.stocked(5);
 
         assertThatThrownBy(() -> shop.under(sku, lease -> shop.items.save(new FencedItem(sku, 1)))
@@ -150,7 +150,7 @@ class RefusalsTest {
         assertThat(shop.units(sku)).isEqualTo(6);
     }
 
-    /** More often than the pool has connections. */
+    /** Fails more often than the pool has connections, so a leak would exhaust the pool. */
     @Test
     void aCheckWithoutATransactionIsRefusedAndLeaksNothing() {
         String sku = shop.stocked(5);
@@ -165,7 +165,7 @@ class RefusalsTest {
 
     /** The leak that docs/spring-fencing.md warns of. */
     @Test
-    void aConnectionThatIsTakenByHandIsNotGivenBack() {
+    void aConnectionTakenByHandIsNotReturnedToThePool() {
         String sku = shop.stocked(5);
         shop.requireAllConnections();
         AtomicReference<Connection> taken = new AtomicReference<>();

@@ -36,7 +36,7 @@ import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Mono;
 
-/** One application on two databases: each repository is fenced in its own, and each lock says where its token is advanced. */
+/** Runs one application on two databases. Each repository is fenced in its own, and each lock names its guard. */
 class TwoDatabasesTest {
     private static final String TAKE = "UPDATE counted SET units = units - 1 WHERE sku = :sku";
 
@@ -131,7 +131,7 @@ class TwoDatabasesTest {
             return new R2dbcEntityTemplate(salesConnections);
         }
 
-        /** A schema of its own, which no other test sees. */
+        /** Creates a schema that no other test uses. */
         private static ConnectionFactory database() {
             String schema = "d" + UUID.randomUUID().toString().replace("-", "");
             ConnectionFactoryOptions server =
@@ -210,7 +210,7 @@ class TwoDatabasesTest {
     }
 
     @Test
-    void aTokenThatWasAdvancedInTheOtherDatabaseOpensNothing() {
+    void refusesATokenThatWasAdvancedInTheOtherDatabase() {
         assertThatThrownBy(() ->
                         context.getBean(Stocks.class).advanceInTheWrongOne("b").block(PATIENCE))
                 .isInstanceOf(FencingException.class);

@@ -33,7 +33,7 @@ interface HandlerTable {
     RunningTill till();
 
     @TestFactory
-    default Stream<DynamicTest> equalOutcomes() {
+    default Stream<DynamicTest> behavesTheSameWithAndWithoutAKey() {
         Till.Books books = till().books;
         return Stream.of(
                 same(
@@ -97,7 +97,7 @@ interface HandlerTable {
     }
 
     @TestFactory
-    default Stream<DynamicTest> deliberateDifferences() {
+    default Stream<DynamicTest> differsDeliberatelyWithAKey() {
         Till.Books books = till().books;
         return Stream.of(
                 row("an exception", "402  [Early, Set-Cookie] [a]", "402  [Early] []", (order, exchange) -> {
@@ -142,7 +142,7 @@ interface HandlerTable {
 
     @Test
     @DisplayName("R12: of three SERIALIZABLE requests that all see no sale, at most one commits its own")
-    default void keepsAnInvariant() {
+    default void keepsAnInvariantUnderSerializable() {
         Order sales = till().order();
         AtomicInteger readers = new AtomicInteger();
         Sinks.Empty<Void> allHaveRead = Sinks.empty();

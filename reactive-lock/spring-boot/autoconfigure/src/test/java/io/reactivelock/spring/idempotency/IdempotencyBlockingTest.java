@@ -18,7 +18,7 @@ import reactor.core.publisher.Mono;
 class IdempotencyBlockingTest {
     @Test
     @DisplayName("G1: a first request, a rejection and a replay block no event loop")
-    void doesNotBlock() {
+    void blocksNoEventLoop() {
         List<Throwable> calls = new CopyOnWriteArrayList<>();
         BlockHound.builder()
                 .loadIntegrations()

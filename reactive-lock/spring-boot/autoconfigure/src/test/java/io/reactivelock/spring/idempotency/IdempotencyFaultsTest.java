@@ -76,7 +76,7 @@ class IdempotencyFaultsTest {
     @Test
     @DisplayName(
             "R8: the time limit stops a running statement and an endless body, and rolls back a statement that crosses it")
-    void timeLimit() throws IOException {
+    void stopsARequestAtTheTimeLimit() throws IOException {
         try (RunningTill hasty = new RunningTill(Till.class, url, "reactive-lock.idempotency.time-limit=1s")) {
             Order sleeping = healthy.order();
             CompletableFuture<Void> asleep = new CompletableFuture<>();
@@ -124,7 +124,7 @@ class IdempotencyFaultsTest {
 
     @Test
     @DisplayName("R1: the server frees the key of an instance that has fallen silent, and its work never commits")
-    void silentInstance() {
+    void freesTheKeyOfASilentInstance() {
         try (TcpProxy proxy = TcpProxy.to(server.host(), server.port());
                 RunningTill silent = behind(proxy, "reactive-lock.idempotency.time-limit=1s")) {
             Order order = healthy.order();
@@ -148,7 +148,7 @@ class IdempotencyFaultsTest {
 
     @Test
     @DisplayName("R1, R3: a lost reply to the commit gets 503, the retry gets the response, and an outage gets 503")
-    void lostCommit() {
+    void replaysTheResponseAfterALostCommitReply() {
         Connection gate = Mono.from(ConnectionFactories.get(url).create()).block(PATIENCE);
         try (TcpProxy proxy = TcpProxy.to(server.host(), server.port());
                 RunningTill cutOff = behind(proxy)) {
@@ -193,7 +193,7 @@ class IdempotencyFaultsTest {
 
     @Test
     @DisplayName("R9: the sweep deletes expired keys while the context runs, and stops with it")
-    void sweep() {
+    void sweepsExpiredKeysWhileTheContextRuns() {
         try (RunningTill forgetful = new RunningTill(
                 Till.class,
                 url,

@@ -57,7 +57,7 @@ class IdempotencyOnMySqlTest implements TransactionContract, HandlerTable {
     @ParameterizedTest
     @ValueSource(ints = {200, 409})
     @DisplayName("R1: after a deadlock that the handler ignores, no write commits, and only an error is stored")
-    void deadlock(int status) throws SQLException {
+    void commitsNoWriteAfterAnIgnoredDeadlock(int status) throws SQLException {
         Order order = till.order();
         CompletableFuture<Void> written = new CompletableFuture<>();
         order.handle(exchange -> order.write("a")
@@ -87,7 +87,7 @@ class IdempotencyOnMySqlTest implements TransactionContract, HandlerTable {
 
     @Test
     @DisplayName("R1: DDL is refused, because it would commit the key and the earlier writes")
-    void ddl() {
+    void refusesDdl() {
         Order order = till.order();
         order.handle(exchange -> order.write("before")
                 .then(till.sql.sql("CREATE TABLE surprise (id int)").then())

@@ -107,7 +107,7 @@ class IdempotencyStartTest {
 
     @Test
     @DisplayName("needs no database and runs no sweep, unless a request is selected")
-    void unused() {
+    void needsNoDatabaseIfUnused() {
         runner.run(context ->
                 assertThat(context.getBean(IdempotencyFilter.class).isRunning()).isFalse());
         runner.withBean(OnClass.class)
@@ -118,13 +118,13 @@ class IdempotencyStartTest {
     @ParameterizedTest
     @ValueSource(classes = {OnClass.class, OnInterface.class, OnGeneric.class})
     @DisplayName("fails for an annotated handler without a database")
-    void noDatabase(Class<?> controller) {
+    void failsWithoutADatabase(Class<?> controller) {
         assertFails(runner.withBean(controller), "No qualifying bean of type '" + R2dbcFencingGuard.class.getName());
     }
 
     @Test
     @DisplayName("names a missing dependency")
-    void noModule() {
+    void namesAMissingDependency() {
         assertFails(
                 runner.withBean(OnClass.class).withClassLoader(new FilteredClassLoader(IdempotencyOptions.class)),
                 "need the dependency io.reactivelock:fencing-guard-idempotency");
@@ -132,7 +132,7 @@ class IdempotencyStartTest {
 
     @Test
     @DisplayName("fails for an annotation without effect, and for a locked handler")
-    void misplaced() {
+    void rejectsAMisplacedAnnotation() {
         assertFails(runner.withBean(OnGet.class), "@Idempotent has no effect");
         assertFails(runner.withBean(OnService.class), "@Idempotent has no effect");
         assertFails(runner.withBean(WithLock.class), "is @Idempotent and @Locked");
@@ -153,7 +153,7 @@ class IdempotencyStartTest {
         "max-request-body=4097MB, reactive-lock.idempotency.max-request-body"
     })
     @DisplayName("fails for an invalid property")
-    void invalid(String property, String message) {
+    void rejectsAnInvalidProperty(String property, String message) {
         assertFails(
                 runner.withPropertyValues("reactive-lock.idempotency.paths=/payments")
                         .withPropertyValues("reactive-lock.idempotency." + property),
@@ -162,7 +162,7 @@ class IdempotencyStartTest {
 
     @Test
     @DisplayName("keeps the primary transaction manager for an injection by class")
-    void primaryManager() {
+    void keepsThePrimaryTransactionManager() {
         ConnectionFactory unused = ConnectionFactories.get("r2dbc:postgresql://nobody@127.0.0.1:1/none");
         R2dbcTransactionManager primary = new R2dbcTransactionManager(unused);
 
@@ -180,7 +180,7 @@ class IdempotencyStartTest {
 
     @Test
     @DisplayName("has the defaults of the options")
-    void defaults() {
+    void hasTheDefaultsOfTheOptions() {
         IdempotencyProperties properties = new Binder(new MapConfigurationPropertySource(Map.of()))
                 .bindOrCreate("reactive-lock.idempotency", IdempotencyProperties.class);
 
@@ -190,7 +190,7 @@ class IdempotencyStartTest {
     @Test
     @Tag("nightly")
     @DisplayName("needs the guard's schema, but no Redis")
-    void schemaWithoutRedis() {
+    void needsTheGuardsSchemaButNoRedis() {
         String url = RunningTill.newSchema();
         String noRedis = "--spring.data.redis.port=" + Ports.free();
 

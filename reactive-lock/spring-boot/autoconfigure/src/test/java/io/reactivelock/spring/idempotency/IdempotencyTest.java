@@ -84,7 +84,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("R4: the annotation and the paths select POST requests, which need a key")
-    void selects() {
+    void selectsPostRequestsByAnnotationAndPath() {
         order.handle(exchange -> Mono.just("run " + order.runs));
 
         HttpResponse<String> missing = order.send(order.withoutKey(order.path));
@@ -103,7 +103,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("R6: a replay has the handler's headers, fresh ones of filters and CORS, and no cookie")
-    void headers() {
+    void replaysTheHandlersHeadersWithoutCookies() {
         order.handle(exchange -> {
             ServerHttpResponse response = exchange.getResponse();
             response.addCookie(ResponseCookie.from("visit", "1").build());
@@ -136,7 +136,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("a form reaches the handler, and belongs to the fingerprint")
-    void form() {
+    void includesAFormInTheFingerprint() {
         order.handle(exchange -> exchange.getFormData().map(form -> form.getFirst("amount")));
 
         assertThat(order.send(order.request(FORM, "amount=5")).body()).isEqualTo("5");
@@ -146,7 +146,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("parts reach the handler, and a retry may have another boundary")
-    void parts() {
+    void replaysPartsWithAnotherBoundary() {
         order.handle(exchange ->
                 exchange.getMultipartData().map(parts -> ((FormFieldPart) parts.getFirst("amount")).value()));
 
@@ -157,7 +157,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("a failed precondition is stored with its status")
-    void precondition() {
+    void storesAFailedPrecondition() {
         order.handle(exchange -> exchange.checkNotModified("\"new\"") ? Mono.empty() : Mono.just("changed"));
 
         assertThat(order.send(order.request().header("If-Match", "\"old\"")).statusCode())
@@ -167,7 +167,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("R7: a large body gets 413 before its end")
-    void largeRequest() throws IOException {
+    void rejectsALargeBodyBeforeItsEnd() throws IOException {
         order.handle(exchange -> Mono.just("paid"));
         for (String rest : List.of(
                 "Content-Length: 1025\r\n\r\n", "Transfer-Encoding: chunked\r\n\r\n401\r\n" + "x".repeat(1025))) {
@@ -191,7 +191,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("R7: an endless stream is cancelled and rolls back, and its buffers are released")
-    void endlessStream() {
+    void cancelsAnEndlessStreamAndReleasesItsBuffers() {
         List<ByteBuf> made = new CopyOnWriteArrayList<>();
         Flux<DataBuffer> endless = Flux.generate(sink -> {
             ByteBuf buffer = Unpooled.copiedBuffer(new byte[300]);
@@ -210,7 +210,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("events are stored whole; a stream that breaks rolls back, although an @ExceptionHandler takes it")
-    void events() {
+    void storesEventsWholeAndRollsBackABrokenStream() {
         order.handle(exchange -> {
             Flux<DataBuffer> events = Flux.just("data:1\n\n", "data:2\n\n")
                     .map(event -> exchange.getResponse().bufferFactory().wrap(event.getBytes(UTF_8)))
@@ -230,7 +230,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("a file is stored, not sent by zero-copy")
-    void file(@TempDir Path folder) throws IOException {
+    void storesTheContentOfAFile(@TempDir Path folder) throws IOException {
         Path receipt = Files.writeString(folder.resolve("receipt.txt"), "first");
         order.handle(exchange -> Mono.just(new FileSystemResource(receipt)));
 
@@ -241,7 +241,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("a repository's cancelled read and its error without a failed statement do not stop the commit")
-    void harmlessEndings() {
+    void commitsAfterACancelledReadOrARepositoryError() {
         order.handle(exchange -> order.write("row")
                 .then(till.sales.findAll().next())
                 .then(till.sales.save(new Till.Sale(order.id + "absent")).onErrorComplete())
@@ -253,7 +253,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("a success after a failed statement becomes 500")
-    void aborted() {
+    void answers500AfterAnIgnoredStatementFailure() {
         order.handle(exchange -> order.write("row")
                 .then(order.write("row"))
                 .onErrorComplete(DuplicateKeyException.class)
@@ -265,7 +265,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("R8: the work of a client that disconnects commits, and its retry gets the response")
-    void disconnect() throws IOException {
+    void commitsAfterTheClientDisconnects() throws IOException {
         Sinks.Empty<Void> gone = Sinks.empty();
         CompletableFuture<Void> cancelled = new CompletableFuture<>();
         Till.AROUND.put(order.path, rest -> rest.doFinally(signal -> cancelled.complete(null)));
@@ -283,7 +283,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("under the lock of an earlier filter, a disconnect rolls the work back, because it frees the lock")
-    void disconnectUnderLock() throws IOException {
+    void rollsBackAfterADisconnectUnderALock() throws IOException {
         LockClient locks = till.context.getBean(LockClient.class);
         FencingGuard guard = till.context.getBean(FencingGuard.class);
         List<Integer> outcomes = new CopyOnWriteArrayList<>();
@@ -305,7 +305,7 @@ class IdempotencyTest implements TransactionContract {
 
     @Test
     @DisplayName("R4: a principal without a name is refused, and a name that resembles an object's identity works")
-    void callers() {
+    void requiresAPrincipalWithAName() {
         order.handle(exchange -> Mono.just("paid"));
         for (String name : List.of("", "anna.Berg@10442")) {
             Till.PRINCIPALS.put(order.path, () -> name);

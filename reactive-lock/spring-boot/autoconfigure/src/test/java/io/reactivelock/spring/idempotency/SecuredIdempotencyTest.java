@@ -101,7 +101,7 @@ class SecuredIdempotencyTest {
 
     @Test
     @DisplayName("R4: a key belongs to its principal, and a replay needs authentication")
-    void principals() {
+    void scopesAKeyToItsPrincipal() {
         order.handle(exchange -> exchange.getPrincipal().map(Principal::getName));
 
         assertThat(order.send(as("ann", order.request())).body()).isEqualTo("ann");
@@ -112,8 +112,8 @@ class SecuredIdempotencyTest {
     }
 
     @Test
-    @DisplayName("R4: a bean replaces the principal, and paths match as those of the controllers do")
-    void caller() {
+    @DisplayName("R4: a bean replaces the principal, and paths match as the controllers' paths do")
+    void scopesAKeyToACustomCaller() {
         try (RunningTill tenants = new RunningTill(Tenants.class, RunningTill.newSchema())) {
             order.handle(exchange -> Mono.just("run " + order.runs));
 
@@ -135,7 +135,7 @@ class SecuredIdempotencyTest {
 
     @Test
     @DisplayName("a form that the CSRF filter has read reaches the handler, and belongs to the fingerprint")
-    void form() {
+    void fingerprintsAFormThatTheCsrfFilterHasRead() {
         order.handle(exchange -> exchange.getFormData().map(form -> form.getFirst("amount")));
 
         assertThat(order.send(as("ann", order.request(FORM, "amount=5"))).body())
@@ -148,7 +148,7 @@ class SecuredIdempotencyTest {
 
     @Test
     @DisplayName("parts that an earlier filter has read reach the handler, and belong to the fingerprint")
-    void parts() {
+    void fingerprintsPartsThatAnEarlierFilterHasRead() {
         order.handle(exchange ->
                 exchange.getMultipartData().map(parts -> ((FormFieldPart) parts.getFirst("amount")).value()));
 
@@ -161,7 +161,7 @@ class SecuredIdempotencyTest {
 
     @Test
     @DisplayName("a small file that an earlier filter has read reaches the handler whole")
-    void file() {
+    void passesOnAFileThatAnEarlierFilterHasRead() {
         String upload =
                 "--b\r\nContent-Disposition: form-data; name=\"scan\"; filename=\"a\"\r\n\r\nreceipt\r\n--b--\r\n";
         order.handle(exchange -> exchange.getMultipartData()
@@ -175,7 +175,7 @@ class SecuredIdempotencyTest {
 
     @Test
     @DisplayName("R4: a principal whose name changes with each request fails before the handler")
-    void unstableName() {
+    void rejectsAPrincipalWithAnUnstableName() {
         order.handle(exchange -> Mono.just("paid"));
         Till.AROUND.put(
                 order.path,

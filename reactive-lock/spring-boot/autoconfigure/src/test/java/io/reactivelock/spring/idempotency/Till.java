@@ -39,7 +39,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.netty.http.HttpResources;
 
-/** An application whose handlers do what each test says. */
+/** An application that runs the handlers that each test supplies. */
 @Configuration(proxyBeanMethods = false)
 @EnableAutoConfiguration
 @EnableR2dbcRepositories(considerNestedRepositories = true)

@@ -60,7 +60,7 @@ interface TransactionContract {
 
     @Test
     @DisplayName("R1, R2, R3: all writes and listeners wait for one commit; a retry gets 409, and then the response")
-    default void commitsTogether() {
+    default void commitsAllWritesAndTheResponseTogether() {
         Order order = till().order();
         CompletableFuture<Void> written = new CompletableFuture<>();
         Sinks.One<String> answer = Sinks.one();
@@ -154,7 +154,7 @@ interface TransactionContract {
 
     @Test
     @DisplayName("the 409 of a handler after a duplicate row is stored")
-    default void storesConflict() {
+    default void storesA409AfterADuplicateRow() {
         Order order = till().order();
         order.write("taken").block(PATIENCE);
         order.handle(exchange -> order.write("taken")
@@ -168,7 +168,7 @@ interface TransactionContract {
 
     @Test
     @DisplayName("R5: an unanswered exception and a 5xx roll back, and a retry runs the handler")
-    default void rollsBack() {
+    default void rollsBackAnUnhandledExceptionAndA5xx() {
         Order order = till().order();
         List<Integer> outcomes = new CopyOnWriteArrayList<>();
         order.handle(exchange -> order.write("row")
@@ -194,7 +194,7 @@ interface TransactionContract {
 
     @Test
     @DisplayName("R3: a connection that breaks under the handler gets 503, but a failed statement does not")
-    default void losesConnection() {
+    default void answers503IfTheConnectionBreaks() {
         Order order = till().order();
         order.handle(exchange -> order.write("row")
                 .then(till().sql
@@ -210,7 +210,7 @@ interface TransactionContract {
 
     @Test
     @DisplayName("a handler cannot commit early, and a statement that escapes its chain cannot commit later")
-    default void refusesStragglers() {
+    default void refusesAnEarlyCommitAndALateStatement() {
         Order order = till().order();
         CompletableFuture<ContextView> escaped = new CompletableFuture<>();
         order.handle(exchange -> Mono.deferContextual(context -> {
@@ -228,7 +228,7 @@ interface TransactionContract {
 
     @Test
     @DisplayName("a lock inside the handler fails with the remedy; a lock in a filter covers a fenced write")
-    default void locks() {
+    default void refusesALockInTheHandlerButAcceptsOneInAFilter() {
         Order order = till().order();
         LockClient locks = till().context.getBean(LockClient.class);
         LockRequest request = LockRequest.of(order.id);

@@ -63,7 +63,7 @@ class WithAndWithoutKeyTest implements HandlerTable {
     }
 
     @TestFactory
-    Stream<DynamicTest> deferredConstraints() {
+    Stream<DynamicTest> reportsViolationsOfDeferredConstraints() {
         till.sql
                 .sql("CREATE TABLE seat (id text UNIQUE DEFERRABLE INITIALLY DEFERRED)")
                 .then()
@@ -103,7 +103,7 @@ class WithAndWithoutKeyTest implements HandlerTable {
 
     @Test
     @DisplayName("R12: a form with many parts reaches the handler")
-    void manyParts() {
+    void acceptsAFormWithManyParts() {
         String form = IntStream.range(0, 3_000)
                 .mapToObj(i -> "--b\r\nContent-Disposition: form-data; name=\"" + i + "\"\r\n\r\nv\r\n")
                 .collect(Collectors.joining("", "", "--b--\r\n"));

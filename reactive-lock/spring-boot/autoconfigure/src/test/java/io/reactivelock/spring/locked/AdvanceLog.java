@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import reactor.core.publisher.Mono;
 
-/** A guard whose storage is a list of what was advanced. */
+/** A guard that only records each advance in a list. */
 final class AdvanceLog implements FencingGuard {
     final List<String> advanced = new CopyOnWriteArrayList<>();
     final AtomicInteger refusals = new AtomicInteger();

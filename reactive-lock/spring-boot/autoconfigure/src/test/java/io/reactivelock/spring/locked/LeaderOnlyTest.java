@@ -99,8 +99,8 @@ class LeaderOnlyTest {
     }
 
     @Test
-    @DisplayName("runs on one instance, with the token of its term, and on the next one when that ends")
-    void runsWhereItLeads() {
+    @DisplayName("runs on one instance with the token of its term, and on the next instance after that term")
+    void runsOnlyOnTheLeader() {
         AnnotationConfigApplicationContext first = start(Billing.class);
         AnnotationConfigApplicationContext second = start(Billing.class);
         Long token = billing(first).token().block(PATIENCE);
@@ -134,8 +134,8 @@ class LeaderOnlyTest {
     }
 
     @Test
-    @DisplayName("cancels the work of a term that is lost, and says so")
-    void endsWithTheTerm() {
+    @DisplayName("cancels the work of a lost term, and reports the loss")
+    void failsTheWorkWhenTheTermIsLost() {
         AnnotationConfigApplicationContext first = start(Billing.class);
         List<Throwable> ends = new ArrayList<>();
         billing(first).work().subscribe(value -> {}, ends::add);
@@ -145,8 +145,8 @@ class LeaderOnlyTest {
     }
 
     @Test
-    @DisplayName("ends work in an error that the end of the application cuts off: it is no success")
-    void endsWithTheApplication() {
+    @DisplayName("fails work that the shutdown cuts off, so that it does not look like a success")
+    void failsTheWorkOnShutdown() {
         AnnotationConfigApplicationContext first = start(Billing.class);
         List<Object> ends = new ArrayList<>();
         billing(first).work().subscribe(value -> {}, ends::add, () -> ends.add("the invoices are marked as sent"));
@@ -169,7 +169,7 @@ class LeaderOnlyTest {
 
     @Test
     @DisplayName("is refused on a method whose result cannot be empty")
-    void refusesWhatItCannotEnd() {
+    void rejectsAResultThatCannotBeEmpty() {
         assertThatThrownBy(() -> start(Counting.class)).hasStackTraceContaining("@LeaderOnly on");
     }
 }

@@ -138,7 +138,7 @@ class LockNameTemplateFuzzTest {
 
     @Test
     @DisplayName("gives a name, or a short error about the lock name, for any text")
-    void anyText() {
+    void givesANameOrAShortErrorForAnyText() {
         int names = 0;
         int errors = 0;
         for (int round = 0; round < 6_000; round++) {
@@ -160,7 +160,7 @@ class LockNameTemplateFuzzTest {
 
     @Test
     @DisplayName("reproduces quoted text and arguments exactly, and never evaluates an argument")
-    void readsBack() {
+    void reproducesQuotedTextAndArguments() {
         for (int round = 0; round < 2_000; round++) {
             String written = noise(6);
             String id = noise(6);
@@ -179,7 +179,7 @@ class LockNameTemplateFuzzTest {
 
     @Test
     @DisplayName("passes the exception of the application's own method on")
-    void applicationFails() {
+    void passesOnAnExceptionOfTheApplication() {
         LockNameTemplate template = LockNameTemplate.parse("#{@tenants.current()}", method);
         assertThatIllegalStateException()
                 .isThrownBy(() -> template.name("shop", new Object[4], (context, bean) -> new Tenants()))
@@ -202,7 +202,7 @@ class LockNameTemplateFuzzTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("oversized")
     @DisplayName("rejects a text or a value that exceeds the stack or the memory with a short error")
-    void tooLarge(String text) {
+    void rejectsAnOversizedTemplate(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> name(text, "42"))
                 .satisfies(e -> assertThat(e.getMessage()).hasSizeLessThan(LONGEST_MESSAGE));

@@ -52,8 +52,8 @@ class LockedAotTest {
     }
 
     @Test
-    @DisplayName("makes the proxy without a client or a property, and keeps what the expressions read")
-    void processed() {
+    @DisplayName("generates the proxy without a client or a property, and adds reflection hints for the expressions")
+    void generatesTheProxyAndReflectionHints() {
         InMemoryGeneratedFiles files = new InMemoryGeneratedFiles();
         DefaultGenerationContext generation = new DefaultGenerationContext(
                 new ClassNameGenerator(ClassName.get("io.reactivelock.spring.locked", "Application")), files);

@@ -135,7 +135,7 @@ class LockedChecksTest {
         }
     }
 
-    /** Names that are plain text, though they look like more. */
+    /** Has names that look like expressions but are plain text. */
     static class NotComputed {
         @Locked("item:{id}")
         public Mono<String> braces(String id) {
@@ -268,8 +268,8 @@ class LockedChecksTest {
 
     @ParameterizedTest
     @MethodSource("broken")
-    @DisplayName("says which method of which class breaks which rule")
-    void refuses(Object bean, String rule) {
+    @DisplayName("names the class, the method and the broken rule")
+    void namesTheMethodAndTheBrokenRule(Object bean, String rule) {
         with(withLocks().withPropertyValues("lease=ten seconds"), bean)
                 .run(context -> assertThat(analysis(context.getStartupFailure()).getDescription())
                         .startsWith("@Locked(\"")
@@ -295,8 +295,8 @@ class LockedChecksTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    @DisplayName("warns of a parameter that a name does not compute, and leaves the name as it is")
-    void notComputed(CapturedOutput output) {
+    @DisplayName("warns if a name mentions a parameter as plain text, and leaves the name unchanged")
+    void warnsOfAParameterInPlainText(CapturedOutput output) {
         withLocks().withBean(NotComputed.class).run(context -> {
             NotComputed bean = context.getBean(NotComputed.class);
             assertThat(bean.braces("a").block(PATIENCE)).isEqualTo("item:{id}");
@@ -312,7 +312,7 @@ class LockedChecksTest {
 
     @Test
     @DisplayName("says how to get the names of parameters that are not in the class file")
-    void parameterNames() throws NoSuchMethodException {
+    void explainsMissingParameterNames() throws NoSuchMethodException {
         // the JDK is compiled without -parameters
         assertThatIllegalArgumentException()
                 .isThrownBy(
@@ -322,8 +322,8 @@ class LockedChecksTest {
     }
 
     @Test
-    @DisplayName("refuses what the backend cannot keep, though nothing is sent yet")
-    void backendBounds() {
+    @DisplayName("rejects a request outside the backend's limits, before anything is sent")
+    void rejectsARequestOutsideTheBackendsLimits() {
         withoutLocks()
                 .withBean(
                         LockClient.class,
@@ -339,8 +339,8 @@ class LockedChecksTest {
     }
 
     @Test
-    @DisplayName("does not run without locks where there is no client, or none of several guards is the primary one")
-    void missingBeans() {
+    @DisplayName("fails without a client, or with several guards and no primary one")
+    void failsWithoutAClientOrAUniqueGuard() {
         withoutLocks()
                 .withBean(Fine.class)
                 .run(context -> assertThat(analysis(context.getStartupFailure()).getDescription())
@@ -354,8 +354,8 @@ class LockedChecksTest {
     }
 
     @Test
-    @DisplayName("leaves other beans alone, and is off where the locks are")
-    void others() {
+    @DisplayName("leaves other beans alone, and is off when locks are disabled")
+    void leavesOtherBeansAloneAndCanBeDisabled() {
         withLocks().withBean(Fine.class).withBean(WithoutAnnotations.class).run(context -> {
             assertThat(AopUtils.isAopProxy(context.getBean(Fine.class))).isTrue();
             assertThat(AopUtils.isAopProxy(context.getBean(WithoutAnnotations.class)))
@@ -369,8 +369,8 @@ class LockedChecksTest {
     }
 
     @Test
-    @DisplayName("looks for no guard where none is on the class path")
-    void withoutGuard() {
+    @DisplayName("looks for no guard if none is on the class path")
+    void looksForNoGuardWithoutTheLibrary() {
         ApplicationContextRunner runner = withLocks()
                 .withBean("guard", AdvanceLog.class, AdvanceLog::new)
                 .withClassLoader(new FilteredClassLoader(FencingGuard.class));
@@ -382,8 +382,8 @@ class LockedChecksTest {
     }
 
     @Test
-    @DisplayName("has an order just outside of transactions, which a property changes")
-    void order() {
+    @DisplayName("is ordered just outside transactions, unless a property sets the order")
+    void isOrderedOutsideTransactionsByDefault() {
         for (Map.Entry<String, Integer> order : Map.of(
                         "", Ordered.LOWEST_PRECEDENCE - 1000, "reactive-lock.aspect.order=7", 7)
                 .entrySet()) {

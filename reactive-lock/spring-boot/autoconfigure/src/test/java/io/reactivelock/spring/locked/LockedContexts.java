@@ -77,7 +77,7 @@ final class LockedContexts {
         }
     }
 
-    /** Remembers what became of each acquire. */
+    /** Records the outcome of each acquire. */
     static final class LockEvents implements LockObserver {
         final List<String> all = new CopyOnWriteArrayList<>();
 

@@ -29,7 +29,7 @@ class LockedFencingTest {
             this.guard = (AdvanceLog) guard;
         }
 
-        /** The token of the lease, where it was advanced before this method was called. */
+        /** Returns the lease's token if it was advanced before this call, and is empty otherwise. */
         private Mono<Long> advanced(String name) {
             List<String> before = List.copyOf(guard.advanced);
             return token().filter(token -> before.contains(name + " " + token));
@@ -68,8 +68,8 @@ class LockedFencingTest {
     }
 
     @Test
-    @DisplayName("advances each token before the method is called, if it is to and the lock was free")
-    void advances() {
+    @DisplayName("advances each token before the method runs, unless fencing is off or the lock is busy")
+    void advancesTheTokenBeforeTheMethodRuns() {
         withLocks()
                 .withBean(FencingGuard.class, AdvanceLog::new)
                 .withBean(Ledger.class)
@@ -97,8 +97,8 @@ class LockedFencingTest {
     }
 
     @Test
-    @DisplayName("takes the lock again, above the token that the storage knows")
-    void again() {
+    @DisplayName("acquires the lock again if the storage already has a higher token")
+    void reacquiresAfterAStaleToken() {
         withLocks()
                 .withBean(FencingGuard.class, AdvanceLog::new)
                 .withBean(Ledger.class)

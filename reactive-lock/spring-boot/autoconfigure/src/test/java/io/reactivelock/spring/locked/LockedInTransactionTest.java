@@ -35,7 +35,7 @@ import reactor.core.publisher.Mono;
 class LockedInTransactionTest {
     private static final LockRequest REQUEST = LockRequest.of("item:a");
 
-    /** Begins and ends transactions of nothing. */
+    /** A transaction manager without a database. */
     static final class NoStoreTransactions extends AbstractReactiveTransactionManager {
         private static final long serialVersionUID = 1L;
 
@@ -66,7 +66,7 @@ class LockedInTransactionTest {
         }
     }
 
-    /** Public, for the subclass of it that another class loader makes. */
+    /** Public, because another class loader defines its proxy subclass. */
     public static class Till {
         @Locked("item:#{#id}")
         public Mono<String> locked(String id) {
@@ -121,7 +121,7 @@ class LockedInTransactionTest {
 
     @Test
     @DisplayName("every scoped form is refused inside a transaction, before the lock is tried")
-    void refused() {
+    void refusesEveryScopedFormInsideATransaction() {
         tills().run(context -> {
             LockClient locks = context.getBean(LockClient.class);
             FencingGuard guard = context.getBean(FencingGuard.class);
@@ -155,7 +155,7 @@ class LockedInTransactionTest {
     @Test
     @DisplayName(
             "a lease acquired by hand may outlive the transaction, and the transaction may be suspended around the lock")
-    void allowed() {
+    void allowsAManualLeaseAndASuspendedTransaction() {
         tills().run(context -> {
             LockClient locks = context.getBean(LockClient.class);
             TransactionalOperator transaction = context.getBean(TransactionalOperator.class);
@@ -177,8 +177,8 @@ class LockedInTransactionTest {
     }
 
     @Test
-    @DisplayName("where the order puts the lock inside of the transaction, it is refused")
-    void order() {
+    @DisplayName("an aspect order that puts the lock inside the transaction is refused")
+    void refusesAnOrderThatPutsTheLockInsideTheTransaction() {
         tills().run(context -> assertThatThrownBy(
                         () -> context.getBean(Till.class).both("a").block(PATIENCE))
                 .isInstanceOf(IllegalTransactionStateException.class)
@@ -190,7 +190,7 @@ class LockedInTransactionTest {
 
     @Test
     @DisplayName("needs no transactions on the class path")
-    void without() {
+    void worksWithoutSpringTransactions() {
         withLocks()
                 .withBean(Till.class)
                 .withClassLoader(new FilteredClassLoader("org.springframework.transaction"))

@@ -45,7 +45,7 @@ class LockedJobTest {
     private static final String GRANTED = "granted";
     private static final String SKIPPED = "skipped";
 
-    /** What all instances of the application share. */
+    /** The outcomes of the attempts of all instances. */
     private final BlockingQueue<String> attempts = new LinkedBlockingQueue<>();
 
     private final Set<Long> tokens = ConcurrentHashMap.newKeySet();
@@ -116,7 +116,7 @@ class LockedJobTest {
 
     @Test
     @DisplayName("runs once on three instances that start together")
-    void together() throws InterruptedException {
+    void runsOnceOnInstancesThatStartTogether() throws InterruptedException {
         InMemoryLockBackend backend = InMemoryLockBackend.create();
         Map<String, Object> job = job("");
         work = Mono.never();
@@ -129,8 +129,8 @@ class LockedJobTest {
 
     @Test
     @DisplayName(
-            "runs once on three that start one after the other, each closed at once, also in the middle of its work")
-    void skewed() throws InterruptedException {
+            "runs once on three instances that start and close in turn, even in the middle of the work")
+    void runsOnceOnInstancesThatStartInTurn() throws InterruptedException {
         InMemoryLockBackend backend = InMemoryLockBackend.create();
         for (Mono<Void> each : List.of(Mono.<Void>empty(), Mono.<Void>never())) {
             work = each;
@@ -144,8 +144,8 @@ class LockedJobTest {
     }
 
     @Test
-    @DisplayName("would run on each of these without a shortest hold")
-    void withoutHold() throws InterruptedException {
+    @DisplayName("runs on each instance in turn without a minimum hold time")
+    void runsOnEachInstanceWithoutAMinimumHold() throws InterruptedException {
         InMemoryLockBackend backend = InMemoryLockBackend.create();
         Map<String, Object> job = job("");
         for (int i = 0; i < 3; i++) {
@@ -156,8 +156,8 @@ class LockedJobTest {
     }
 
     @Test
-    @DisplayName("takes the lock anew at each run of an instance, though Spring calls the method once")
-    void everyRun() throws InterruptedException {
+    @DisplayName("acquires the lock again for each run, although Spring calls the method only once")
+    void acquiresTheLockForEachRun() throws InterruptedException {
         InMemoryLockBackend backend = InMemoryLockBackend.create();
         Map<String, Object> job = new HashMap<>(job(""));
         job.put("rate", "PT0.001S");
@@ -169,8 +169,8 @@ class LockedJobTest {
     }
 
     @Test
-    @DisplayName("runs once on three instances with a Redis")
-    void redis() throws InterruptedException {
+    @DisplayName("runs once on three instances that share a Redis")
+    void runsOnceOnRedis() throws InterruptedException {
         RedisClient client = RedisClient.create(RedisServer.shared().uri());
         try {
             Map<String, Object> job = job("30s");

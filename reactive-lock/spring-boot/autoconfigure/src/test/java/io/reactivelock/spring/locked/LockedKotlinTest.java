@@ -29,7 +29,7 @@ class LockedKotlinTest {
 
     @Test
     @DisplayName("runs a suspending function under its lock, which it finds in its context")
-    void suspending() {
+    void runsASuspendingFunctionUnderItsLock() {
         run((shop, backend) -> {
             assertThat(shop.buy("a").block(PATIENCE)).isEqualTo("item:a");
             assertThatThrownBy(() -> shop.fail("a").block(PATIENCE)).hasMessage("no a");
@@ -39,7 +39,7 @@ class LockedKotlinTest {
 
     @Test
     @DisplayName("holds the lock as long as a flow is collected")
-    void flows() {
+    void holdsTheLockWhileAFlowIsCollected() {
         run((shop, backend) -> {
             assertThat(shop.watchTwo("a").block(PATIENCE)).containsExactly("item:a", "item:a");
             assertThat(shop.watchLater("a").block(PATIENCE)).containsExactly("item:a 1", "item:a 2");
@@ -48,13 +48,13 @@ class LockedKotlinTest {
     }
 
     @Test
-    @DisplayName("resumes with null where the lock is held and it does not wait")
-    void skips() {
+    @DisplayName("resumes with null if the lock is busy and the method skips")
+    void resumesWithNullIfTheLockIsBusy() {
         withLocks().withBean(SuspendingShop.class).run(context -> {
             SuspendingShopCaller shop = new SuspendingShopCaller(context.getBean(SuspendingShop.class));
             LockClient locks = context.getBean(LockClient.class);
 
-            // as another chain, whose Reactor Context knows nothing of the lease
+            // a separate chain, whose Reactor Context has no lease
             Mono<Boolean> skipped = locks.withLock(
                     LockRequest.of("item:a"),
                     lease -> Mono.fromFuture(
@@ -65,8 +65,8 @@ class LockedKotlinTest {
     }
 
     @Test
-    @DisplayName("gives the lock back when the coroutine is cancelled")
-    void cancelled() {
+    @DisplayName("releases the lock when the coroutine is cancelled")
+    void releasesTheLockOnCancel() {
         run((shop, backend) -> {
             Sinks.Empty<Void> bought = Sinks.empty();
             Disposable work = shop.keep("a", bought::tryEmitEmpty).subscribe();

@@ -186,7 +186,7 @@ class LockedPurchaseTest {
 
     @Test
     @DisplayName("sells exactly the stock, fenced and not, through a pool with fewer connections than buyers")
-    void exact() {
+    void sellsExactlyTheStock() {
         StockRoom room = context.getBean(StockRoom.class);
         String fenced = Objects.requireNonNull(room.newItem(STOCK).block(PATIENCE));
         String unfenced = Objects.requireNonNull(room.newItem(STOCK).block(PATIENCE));
@@ -201,8 +201,8 @@ class LockedPurchaseTest {
     }
 
     @Test
-    @DisplayName("which the same method without it does not")
-    void without() {
+    @DisplayName("oversells without the lock (control)")
+    void oversellsWithoutTheLock() {
         StockRoom room = context.getBean(StockRoom.class);
         String id = Objects.requireNonNull(room.newItem(1).block(PATIENCE));
         AtomicInteger reads = new AtomicInteger();

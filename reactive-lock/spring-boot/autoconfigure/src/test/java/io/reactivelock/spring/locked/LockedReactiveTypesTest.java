@@ -84,7 +84,7 @@ class LockedReactiveTypesTest {
 
     @Test
     @DisplayName("holds the lock while they are subscribed to")
-    void all() {
+    void holdsTheLockDuringTheSubscription() {
         withLocks().withBean(Others.class).run(context -> {
             InMemoryLockBackend backend = context.getBean(InMemoryLockBackend.class);
             Others others = context.getBean(Others.class);

@@ -57,7 +57,7 @@ import reactor.core.scheduler.Schedulers;
 class LockedTest {
     private static final LockRequest OTHERS = LockRequest.of("item:a").leaseTime(Duration.ofHours(1));
 
-    /** What the methods do, and how often they were called. */
+    /** The result of the locked methods, and the number of their calls. */
     static final class Work {
         final AtomicInteger calls = new AtomicInteger();
         Mono<String> result = leaseName();
@@ -139,7 +139,7 @@ class LockedTest {
             return leaseName();
         }
 
-        /** Parameters as properties, but for the names that the root has itself. */
+        /** Uses parameters as properties. A property of the root hides a parameter of the same name. */
         @Locked("item:#{item.id}:#{sizes[0]}:#{ {item.id}.![toUpperCase() + length()] }:#{method.name}:#{args.length}")
         Mono<String> properties(Item item, List<Integer> sizes, String method) {
             return leaseName();
@@ -207,7 +207,7 @@ class LockedTest {
         }
     }
 
-    /** Stands further in, and looks for its invocation as advice of AspectJ does. */
+    /** Runs inside the lock's advice, and looks up its invocation as AspectJ advice does. */
     static final class InnerAdvice implements MethodInterceptor {
         final AtomicInteger calls = new AtomicInteger();
 
@@ -312,8 +312,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("lets one in, and the next when that one is done; a cancel gives the lock back")
-    void letsOneIn() {
+    @DisplayName("admits one caller at a time, and releases the lock on a cancel")
+    void admitsOneCallerAtATime() {
         shops().run(context -> {
             InMemoryLockBackend backend = context.getBean(InMemoryLockBackend.class);
             Store store = context.getBean(Store.class);
@@ -345,8 +345,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("gives the lock back after an error, also of a method that throws")
-    void errors() {
+    @DisplayName("releases the lock after an error, also if the method throws")
+    void releasesTheLockAfterAnError() {
         shops().run(context -> {
             Store store = context.getBean(Store.class);
             Work work = context.getBean(Work.class);
@@ -362,8 +362,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("holds for many values, until the subscriber has enough")
-    void manyValues() {
+    @DisplayName("holds the lock for a Flux until the subscriber cancels")
+    void holdsTheLockUntilAFluxIsCancelled() {
         shops().run(context -> {
             assertThat(block(context.getBean(Store.class).watch("a").take(3).collectList()))
                     .containsExactly("item:a", "item:a", "item:a");
@@ -372,8 +372,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("waits no longer than the wait time, or not at all: skips or fails where the lock is held")
-    void busy() {
+    @DisplayName("skips or fails without waiting if the lock is busy, as onBusy says")
+    void skipsOrFailsIfTheLockIsBusy() {
         shops().run(context -> {
             Store store = context.getBean(Store.class);
             Work work = context.getBean(Work.class);
@@ -401,8 +401,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("takes several locks in the order of their names, all or none, and one of a name")
-    void several() {
+    @DisplayName("takes several locks in the order of their names, all or none, and each name once")
+    void takesSeveralLocksInNameOrder() {
         shops().run(context -> {
             Store store = context.getBean(Store.class);
             LockEvents events = context.getBean(LockEvents.class);
@@ -428,7 +428,7 @@ class LockedTest {
 
     @Test
     @DisplayName("waits no longer for several locks than for one")
-    void severalWaits() {
+    void sharesOneWaitTimeBetweenSeveralLocks() {
         Duration waited = Duration.ofMillis(20);
         for (String hurry : List.of("20s", "10ms")) {
             RecordedRequests requests = new RecordedRequests();
@@ -457,7 +457,7 @@ class LockedTest {
         }
     }
 
-    /** Hears what the methods ask for. */
+    /** Records the requests of the locked methods. */
     static final class RecordedRequests implements BeanPostProcessor {
         final List<LockRequest> all = new CopyOnWriteArrayList<>();
 
@@ -478,7 +478,7 @@ class LockedTest {
 
     @Test
     @DisplayName("computes names from parameters, beans, the target and properties")
-    void names() {
+    void computesTheLockName() {
         shops().run(context -> {
             Store store = context.getBean(Store.class);
 
@@ -491,7 +491,7 @@ class LockedTest {
             Mono<String> daily = store.daily();
             assertThat(block(daily)).isEqualTo("day:1");
             assertThat(block(daily)).isEqualTo("day:2");
-            assertThatThrownBy(() -> block(store.buy(nothing())))
+            assertThatThrownBy(() -> block(store.buy(nullString())))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessage("#{#id} in the lock name 'item:#{#id}' is null");
             assertThatThrownBy(() -> block(store.buy("a\nb")))
@@ -500,14 +500,14 @@ class LockedTest {
         });
     }
 
-    @SuppressWarnings("NullAway") // what a caller can do by mistake
-    private static String nothing() {
+    @SuppressWarnings("NullAway") // a caller can pass null by mistake
+    private static String nullString() {
         return null;
     }
 
     @Test
-    @DisplayName("is composed into annotations of the application, on the terms of a profile")
-    void composed() {
+    @DisplayName("works as a meta-annotation, with the settings of a profile")
+    void worksAsAMetaAnnotation() {
         shops().run(context -> {
             assertThat(block(context.getBean(Store.class).pay("a"))).isEqualTo("payment:a");
             assertThat(context.getBean(LockEvents.class).all).containsExactly("granted payment:a in payments");
@@ -515,8 +515,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("is found on an interface, whose names of the parameters count, with either kind of proxy")
-    void interfaces() {
+    @DisplayName("is found on an interface, and uses the interface's parameter names with either kind of proxy")
+    void isFoundOnAnInterface() {
         for (String proxyTargetClass : List.of("true", "false")) {
             withLocks()
                     .withBean(Rents.class, RentsByHour::new)
@@ -529,8 +529,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("on a method replaces what the method that it overrides has")
-    void overridden() {
+    @DisplayName("on a method replaces the annotation of the overridden method")
+    void replacesTheAnnotationOfAnOverriddenMethod() {
         withLocks()
                 .withBean(Rents.class, RentsByDay::new)
                 .run(context -> assertThat(block(context.getBean(Rents.class).rent("car")))
@@ -538,8 +538,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("on a type holds for its public methods that have none themselves")
-    void types() {
+    @DisplayName("on a type applies to its public methods that have no annotation of their own")
+    void onATypeAppliesToPublicMethods() {
         shops().run(context -> {
             LockedType bean = context.getBean(LockedType.class);
 
@@ -550,8 +550,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("stands inside of a retry: each try takes the lock anew")
-    void retried() {
+    @DisplayName("runs inside a retry, so each attempt acquires the lock again")
+    void acquiresTheLockForEachRetry() {
         shops().run(context -> {
             List<Long> tokens = new ArrayList<>();
 
@@ -562,8 +562,8 @@ class LockedTest {
 
     @Test
     @DisplayName(
-            "advice further in is called at each subscription, and finds its invocation on the thread that got the lock")
-    void innerAdvice() {
+            "calls inner advice for each subscription, and exposes the invocation on the thread that got the lock")
+    void callsInnerAdviceForEachSubscription() {
         shops().run(context -> {
             Mono<String> bought = context.getBean(Store.class).buy("a").subscribeOn(Schedulers.parallel());
             InnerAdvice inner = (InnerAdvice)
@@ -576,8 +576,8 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("is refused where this chain holds the lock already: it would wait for itself")
-    void reentry() {
+    @DisplayName("is refused if this chain already holds the lock, because it would wait for itself")
+    void refusesReentry() {
         shops().run(context -> {
             Store store = context.getBean(Store.class);
             LockClient locks = context.getBean(LockClient.class);

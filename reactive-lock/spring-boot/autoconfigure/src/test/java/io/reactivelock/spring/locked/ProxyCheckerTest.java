@@ -66,7 +66,7 @@ class ProxyCheckerTest {
         }
     }
 
-    /** As the annotations for Kafka, RabbitMQ and others are made. */
+    /** Built like the listener annotations of Kafka and RabbitMQ. */
     @Retention(RetentionPolicy.RUNTIME)
     @MessageMapping
     @interface QueueListener {}
@@ -122,7 +122,7 @@ class ProxyCheckerTest {
         }
     }
 
-    /** As Kotlin makes them. */
+    /** Final, as Kotlin classes are by default. */
     static final class FinalClass implements Work {
         @Override
         @Locked("job")
@@ -169,7 +169,7 @@ class ProxyCheckerTest {
         }
     }
 
-    /** Comes before the proxies. */
+    /** A post-processor that is created before proxying is set up. */
     static class First implements BeanPostProcessor, PriorityOrdered {
         @Override
         public int getOrder() {
@@ -208,8 +208,8 @@ class ProxyCheckerTest {
 
     @ParameterizedTest
     @MethodSource("unproxied")
-    @DisplayName("stops the application, which says why and what to do")
-    void refused(Class<?> configuration, String why, String otherwise) {
+    @DisplayName("fails the startup with the cause and a remedy")
+    void failsTheStartupWithCauseAndRemedy(Class<?> configuration, String why, String otherwise) {
         application().withUserConfiguration(configuration).run(context -> {
             InvalidLockedException refusal = refusal(context);
             assertThat(refusal)
@@ -240,13 +240,13 @@ class ProxyCheckerTest {
         }
     }
 
-    /** In a circular reference, with methods that are called by its proxy. */
+    /** Is in a circular reference, but its methods are called through the proxy. */
     static class ListenerInCircle {
         @Autowired
         @Nullable
         ListenerInCircle self;
 
-        /** On the proxy itself, the field is empty. */
+        /** A getter, because the field is null on the proxy itself. */
         public ListenerInCircle injected() {
             return Objects.requireNonNull(self);
         }
@@ -305,7 +305,7 @@ class ProxyCheckerTest {
         }
     }
 
-    /** Has a method of its own for the inherited one, made by the compiler. */
+    /** Gets a bridge method from the compiler for the inherited method. */
     public static class Visible extends Hidden {}
 
     @Configuration(proxyBeanMethods = false)
@@ -344,8 +344,8 @@ class ProxyCheckerTest {
     }
 
     @Test
-    @DisplayName("is no matter where its callers come through a proxy")
-    void proxied() {
+    @DisplayName("is not reported if its callers go through a proxy")
+    void acceptsMethodsThatAreCalledThroughAProxy() {
         application()
                 .withBean(LazySelf.class)
                 .withBean(ListenerInCircle.class)
@@ -366,7 +366,7 @@ class ProxyCheckerTest {
                 });
     }
 
-    /** As a caller that knows no more than the interface. */
+    /** Views the handler as a caller does that knows only the interface. */
     @SuppressWarnings("unchecked")
     private static Handler<Object> handler(Handler<?> handler) {
         return (Handler<Object>) handler;
@@ -377,8 +377,8 @@ class ProxyCheckerTest {
     }
 
     @Test
-    @DisplayName("stops the application in a class that can have no proxy")
-    void finalClass() {
+    @DisplayName("fails the startup in a class that cannot be proxied")
+    void rejectsAFinalClassUnlessAnInterfaceIsProxied() {
         application()
                 .withBean(FinalClass.class)
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining("final class"));
@@ -391,18 +391,18 @@ class ProxyCheckerTest {
                 });
     }
 
-    /** As tests put a mock in the place of a bean. */
+    /** Tests replace a bean with a mock in this way. */
     @Test
-    @DisplayName("is no matter in an object that was put into the application as it is")
-    void mocks() {
+    @DisplayName("is not reported in an object that was registered as a singleton")
+    void acceptsARegisteredSingleton() {
         application()
                 .withInitializer(context -> context.getBeanFactory().registerSingleton("mock", new PrivateLeader()))
                 .run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test
-    @DisplayName("stops an application without the module that elects leaders")
-    void withoutRecipes() {
+    @DisplayName("fails the startup without the module for leader election")
+    void namesTheMissingRecipesModule() {
         withLocks()
                 .withClassLoader(new FilteredClassLoader(LeaderElection.class))
                 .withBean(LeaderInCircle.class)

@@ -32,7 +32,7 @@ class MySqlAloneTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @DisplayName("starts, commits a fenced sale, and rolls back a failed one")
-    void sells(boolean checksEveryTransaction) throws Exception {
+    void commitsAFencedSaleAndRollsBackAFailedOne(boolean checksEveryTransaction) throws Exception {
         MySqlDatabase database = MYSQL.server().newDatabase();
         database.execute(
                 "CREATE TABLE item (sku varchar(40) PRIMARY KEY, units int NOT NULL)",

@@ -170,7 +170,7 @@ class MySqlShopTest {
 
     @Test
     @DisplayName("counts all concurrent sales, with more buyers than connections")
-    void sells() {
+    void countsAllConcurrentSales() {
         Flux.range(0, 12).flatMap(buyer -> checkout.sell(sku)).blockLast(PATIENCE);
 
         assertThat(stored()).isEqualTo("8 0");
@@ -179,7 +179,7 @@ class MySqlShopTest {
 
     @Test
     @DisplayName("reports the health of its locks")
-    void health() {
+    void reportsTheHealthOfItsLocks() {
         ReactiveHealthIndicator indicator =
                 application.getBean("reactiveLockHealthContributor", ReactiveHealthIndicator.class);
 
@@ -195,7 +195,7 @@ class MySqlShopTest {
 
     @Test
     @DisplayName("shows an operator its locks and fences")
-    void operations() {
+    void showsLocksAndFencesToAnOperator() {
         LockOperations operations = application.getBean(LockOperations.class);
         Mono<Long> listed = operations.list("item:" + sku).count();
         Mono<Boolean> isFenced = FencingGuard.currentLease()
@@ -209,7 +209,7 @@ class MySqlShopTest {
 
     @Test
     @DisplayName("E1: rejects the write of a holder that was overtaken")
-    void staleHolder() {
+    void rejectsTheWriteOfAStaleHolder() {
         assertThatThrownBy(() ->
                         checkout.underLock(sku, () -> overtake().then(save(1))).block(PATIENCE))
                 .isExactlyInstanceOf(StaleTokenException.class);
@@ -219,7 +219,7 @@ class MySqlShopTest {
 
     @Test
     @DisplayName("E17: accepts writes to an enforced table only until the checked transaction ends")
-    void enforcedTable() {
+    void acceptsEnforcedWritesOnlyInsideTheCheckedTransaction() {
         inTransaction(() -> save(2).then(bypass(3)));
 
         assertThatThrownBy(() -> bypass(4).block(PATIENCE)).isInstanceOf(UnfencedWriteException.class);
@@ -228,7 +228,7 @@ class MySqlShopTest {
 
     @Test
     @DisplayName("rolls back the writes after DDL, which has freed the fence")
-    void ddl() {
+    void rollsBackWritesAfterDdl() {
         assertThatThrownBy(() -> inTransaction(() -> save(2).then(run("CREATE TABLE `" + sku + "` (id int)"))
                         .then(overtake())
                         .then(note())))
@@ -240,7 +240,7 @@ class MySqlShopTest {
 
     @Test
     @DisplayName("rolls back after an error of the work")
-    void failure() {
+    void rollsBackAfterAnError() {
         assertThatThrownBy(() -> inTransaction(() -> save(2).then(note()).then(Mono.error(new ArithmeticException()))))
                 .isInstanceOf(ArithmeticException.class);
 
@@ -249,7 +249,7 @@ class MySqlShopTest {
 
     @Test
     @DisplayName("commits around NESTED and REQUIRES_NEW transactions")
-    void innerTransactions() {
+    void commitsAroundInnerTransactions() {
         Mono<Void> undone = save(9).then(Mono.error(new ArithmeticException()));
 
         inTransaction(() -> save(2).then(transaction(TransactionDefinition.PROPAGATION_NESTED, save(3)))
@@ -263,7 +263,7 @@ class MySqlShopTest {
     @ParameterizedTest
     @ValueSource(strings = {"DO 0", "COMMIT"}) // a commit by the work leaves no transaction for Spring to roll back
     @DisplayName("C5, E1: commits no statement that crosses a cancel")
-    void crossingStatement(String before) {
+    void commitsNoStatementThatCrossesACancel(String before) {
         CrossingStatement.cancel(
                 application.getBean(DatabaseClient.class),
                 "INSERT INTO note VALUES ('" + sku + "')",
@@ -278,7 +278,7 @@ class MySqlShopTest {
     @Test
     @Tag("nightly")
     @DisplayName("rolls back the writes after an ignored deadlock, which has freed the fence")
-    void ignoredDeadlock() throws SQLException {
+    void rollsBackWritesAfterAnIgnoredDeadlock() throws SQLException {
         try (java.sql.Connection rival = database.connect();
                 Statement statement = rival.createStatement()) {
             rival.setAutoCommit(false);
@@ -302,7 +302,7 @@ class MySqlShopTest {
     @Test
     @Tag("nightly")
     @DisplayName("rejects a write after a read from a snapshot that is older than the advance")
-    void oldSnapshot() {
+    void rejectsAWriteAfterAReadFromAnOldSnapshot() {
         LockClient locks = application.getBean(LockClient.class);
         FencingGuard guard = application.getBean(FencingGuard.class);
         Mono<Item> otherSale =
@@ -325,11 +325,11 @@ class MySqlShopTest {
         assertThat(stored()).isEqualTo("19 0");
     }
 
-    /** {@link #allSessionsAreReset} is the other half. */
+    /** {@link #allSessionsAreReset} makes the assertions. */
     @Test
     @Tag("nightly")
     @DisplayName("leaves no setting and no transaction behind after a cancel at any moment")
-    void cancel() {
+    void resetsAllSessionsAfterACancelAtAnyMoment() {
         int done = 0;
         for (int steps = 0; done < 5; steps += 100 + steps / 16) {
             Mono<Integer> moment =

@@ -27,7 +27,7 @@ class MySqlStartTest {
         "mysql, the fencing guard, io/reactivelock/fencing/mysql/fencing_guard.sql of fencing-guard-mysql-sql"
     })
     @DisplayName("names the missing schema and its script")
-    void missingSchema(String created, String missing, String script, CapturedOutput output) {
+    void namesTheMissingSchemaAndItsScript(String created, String missing, String script, CapturedOutput output) {
         String url = MYSQL.server().newDatabase().r2dbcMariadbUrl();
 
         assertThatThrownBy(() -> MySqlShop.start(url, "reactive-lock." + created + ".initialize-schema=always"));
@@ -38,7 +38,7 @@ class MySqlStartTest {
     @ParameterizedTest
     @CsvSource({"reactive-lock.mysql.initialize-schema", "reactive-lock.fencing.initialize-schema"})
     @DisplayName("names the property if the user may not create a schema")
-    void missingRights(String property, CapturedOutput output) {
+    void namesThePropertyIfTheUserLacksRights(String property, CapturedOutput output) {
         MySqlDatabase user = MYSQL.server().newUser(MYSQL.server().newDatabase(), "SELECT, EXECUTE");
 
         assertThatThrownBy(() -> MySqlShop.start(user.r2dbcMariadbUrl(), property + "=always"));

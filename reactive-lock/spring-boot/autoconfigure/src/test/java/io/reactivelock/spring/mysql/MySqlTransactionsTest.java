@@ -18,7 +18,7 @@ class MySqlTransactionsTest extends MySqlShopTest {
 
     @Test
     @DisplayName("E17: writes to an enforced table without a repository")
-    void plainStatement() {
+    void writesToAnEnforcedTableWithoutARepository() {
         inTransaction(() -> bypass(3));
 
         assertThat(stored()).isEqualTo("3 0");
@@ -26,7 +26,7 @@ class MySqlTransactionsTest extends MySqlShopTest {
 
     @Test
     @DisplayName("rolls back plain statements after a commit by the work")
-    void commitByTheWork() {
+    void rollsBackStatementsAfterACommitByTheWork() {
         assertThatThrownBy(
                         () -> inTransaction(() -> run("COMMIT").then(overtake()).then(note())))
                 .isInstanceOf(FencingGuardException.class)

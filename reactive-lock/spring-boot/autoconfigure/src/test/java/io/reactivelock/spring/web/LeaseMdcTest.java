@@ -37,16 +37,16 @@ class LeaseMdcTest {
     }
 
     @Test
-    void whatRunsUnderALockShowsTheInnermostAndThenTheOuterOneAgain() {
+    void showsTheInnermostLeaseAndRestoresTheOuterOne() {
         runner.run(context -> {
             LockClient locks = context.getBean(LockClient.class);
 
-            Mono<Void> work = look().then(locks.withLock(
+            Mono<Void> work = recordMdc().then(locks.withLock(
                             LockRequest.of("outer"),
-                            outer -> look(outer)
-                                    .then(locks.withLock(LockRequest.of("inner"), inner -> look(inner)))
-                                    .then(Mono.defer(() -> look(outer)))))
-                    .then(look());
+                            outer -> recordMdc(outer)
+                                    .then(locks.withLock(LockRequest.of("inner"), inner -> recordMdc(inner)))
+                                    .then(Mono.defer(() -> recordMdc(outer)))))
+                    .then(recordMdc());
             work.block(PATIENCE);
 
             assertThat(seen).containsExactly("null/null", "outer/true", "inner/true", "outer/true", "null/null");
@@ -55,16 +55,16 @@ class LeaseMdcTest {
         });
     }
 
-    private Mono<Void> look(Lease lease) {
-        return look(String.valueOf(lease.token().value()));
+    private Mono<Void> recordMdc(Lease lease) {
+        return recordMdc(String.valueOf(lease.token().value()));
     }
 
-    private Mono<Void> look() {
-        return look("");
+    private Mono<Void> recordMdc() {
+        return recordMdc("");
     }
 
-    /** On one thread for all, which knows of no lease but by the Context. */
-    private Mono<Void> look(String token) {
+    /** Records the MDC on a shared thread, which can learn of the lease only from the Context. */
+    private Mono<Void> recordMdc(String token) {
         return Mono.just(token)
                 .publishOn(Schedulers.single())
                 .doOnNext(expected -> {

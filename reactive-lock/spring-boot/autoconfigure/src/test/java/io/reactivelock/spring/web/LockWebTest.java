@@ -60,7 +60,7 @@ import org.springframework.web.reactive.function.server.RouterFunctions;
 import org.springframework.web.reactive.function.server.ServerResponse;
 import reactor.core.publisher.Mono;
 
-/** A real server, asked over real connections. */
+/** Sends real HTTP requests to a real server. */
 @ExtendWith(OutputCaptureExtension.class)
 class LockWebTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -123,7 +123,7 @@ class LockWebTest {
 
     @ParameterizedTest
     @MethodSource("problems")
-    void everyFailureIsAProblem(String failure, int status, String type, String advice) {
+    void mapsEachLockAndGuardFailureToAProblemDetail(String failure, int status, String type, String advice) {
         for (String path : new String[] {"/annotated/" + failure, "/functional/" + failure}) {
             WebTestClient.ResponseSpec response = http.get().uri(path).exchange();
 
@@ -143,7 +143,7 @@ class LockWebTest {
                             String.class,
                             detail -> assertThat(detail)
                                     .endsWith(". " + advice)
-                                    // steps before the one that failed may be committed, or rolled back with it
+                                    // earlier steps may be committed or rolled back, so the text must claim neither
                                     .doesNotContain("Nothing", "stands"))
                     .jsonPath("$.instance")
                     .isEqualTo(path)
@@ -153,7 +153,7 @@ class LockWebTest {
     }
 
     @Test
-    void otherFailuresAreNot() {
+    void leavesOtherFailuresToSpring() {
         http.get()
                 .uri("/annotated/other")
                 .exchange()
@@ -165,7 +165,7 @@ class LockWebTest {
     }
 
     @Test
-    void anErrorIsLoggedOnceWithItsName(CapturedOutput output) {
+    void logsAnErrorOnceWithTheLockName(CapturedOutput output) {
         http.get()
                 .uri("/annotated/misplaced")
                 .exchange()
@@ -176,16 +176,16 @@ class LockWebTest {
         assertThat(output.getAll()
                         .lines()
                         .filter(line -> line.contains(" ERROR "))
-                        // tells of buffers of earlier tests, as the garbage collector comes
+                        // the garbage collector may report buffers of earlier tests at any time
                         .filter(line -> !line.contains("ResourceLeakDetector")))
                 .hasSize(1);
         assertThat(output.getAll()).contains("FencingGuardException: " + SECRET);
     }
 
-    /** A controller's own handler, and an advice for all of them, also for functional routes. */
+    /** Covers a controller's own handler, and a controller advice for annotated and functional routes. */
     @ParameterizedTest
     @CsvSource({"/own,PAYMENT_REQUIRED", "/annotated/closing,GONE", "/functional/closing,GONE"})
-    void anApplicationsOwnHandlerComesFirst(String path, HttpStatus status) {
+    void prefersTheApplicationsExceptionHandler(String path, HttpStatus status) {
         http.get()
                 .uri(path)
                 .exchange()
@@ -195,9 +195,9 @@ class LockWebTest {
                 .isEmpty();
     }
 
-    /** The lease would be renewed for ever. */
+    /** Without the cancel, the lease would be renewed forever. */
     @Test
-    void aClientThatGoesAwayStopsTheWorkAndFreesTheLock() throws IOException, InterruptedException {
+    void aClientDisconnectCancelsTheWorkAndReleasesTheLock() throws IOException, InterruptedException {
         Held held = context.getBean(Held.class);
         long closed;
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port())) {

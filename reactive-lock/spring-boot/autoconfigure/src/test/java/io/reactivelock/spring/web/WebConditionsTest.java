@@ -22,7 +22,7 @@ class WebConditionsTest {
                     ReactiveLockMdcAutoConfiguration.class));
 
     @Test
-    void byDefaultFailuresAreProblems() {
+    void enablesProblemDetailsByDefault() {
         web.run(context -> assertThat(context)
                 .hasSingleBean(ProblemWriter.class)
                 .hasBean("guardProblems")
@@ -30,7 +30,7 @@ class WebConditionsTest {
     }
 
     @Test
-    void switchesTurnThemOff() {
+    void isDisabledByEitherProperty() {
         web.withPropertyValues("reactive-lock.web.problem-details=false")
                 .run(context -> assertThat(context).doesNotHaveBean(ReactiveLockWebFluxAutoConfiguration.class));
         web.withPropertyValues("reactive-lock.enabled=false")
@@ -40,7 +40,7 @@ class WebConditionsTest {
     }
 
     @Test
-    void aTimeToComeAgainIsMoreThanZero() {
+    void rejectsARetryAfterOfZero() {
         web.withPropertyValues("reactive-lock.web.retry-after=0s")
                 .run(context -> assertThat(context)
                         .getFailure()
@@ -49,14 +49,14 @@ class WebConditionsTest {
     }
 
     @Test
-    void withoutAWebApplicationThereAreNone() {
+    void backsOffOutsideAWebApplication() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(ReactiveLockWebFluxAutoConfiguration.class))
                 .run(context -> assertThat(context).doesNotHaveBean(ProblemWriter.class));
     }
 
     @Test
-    void withoutWebFluxThereAreNone() {
+    void backsOffWithoutWebFlux() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(ReactiveLockWebFluxAutoConfiguration.class))
                 .withClassLoader(new FilteredClassLoader("org.springframework.web.reactive"))
@@ -65,7 +65,7 @@ class WebConditionsTest {
     }
 
     @Test
-    void withoutGuardAndTransactionsThoseOfLocksRemain() {
+    void keepsTheLockProblemsWithoutGuardAndTransactions() {
         web.withClassLoader(new FilteredClassLoader("io.reactivelock.fencing", "org.springframework.dao"))
                 .run(context -> assertThat(context)
                         .hasNotFailed()
@@ -76,7 +76,7 @@ class WebConditionsTest {
     }
 
     @Test
-    void aClientThatMeetsAClosingInstanceComesAgain() {
+    void mapsAClosingClientToARepeatable503() {
         LockProblem problem = Objects.requireNonNull(LockProblem.ofLock(new LockClientDisposedException("item:7")));
 
         assertThat(problem.status()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
@@ -85,13 +85,13 @@ class WebConditionsTest {
     }
 
     @Test
-    void leasesAreInTheLogForAsLongAsTheApplicationRuns() {
+    void registersTheMdcAccessorWhileTheApplicationRuns() {
         web.run(context -> assertThat(isRegistered()).isTrue());
         assertThat(isRegistered()).isFalse();
     }
 
     @Test
-    void leasesAreNotInTheLogWhereThatIsOffOrCannotBe() {
+    void registersNoMdcAccessorIfDisabledOrUnavailable() {
         web.withPropertyValues("reactive-lock.mdc.enabled=false")
                 .run(context -> assertThat(isRegistered()).isFalse());
         web.withClassLoader(new FilteredClassLoader("io.micrometer.context"))

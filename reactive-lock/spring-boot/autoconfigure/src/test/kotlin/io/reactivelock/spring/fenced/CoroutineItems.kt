@@ -34,7 +34,7 @@ class CoroutineStockImpl(private val client: DatabaseClient) : CoroutineStock {
             .awaitRowsUpdated()
 }
 
-/** What a Kotlin application would write. */
+/** A repository as a Kotlin application would declare it. */
 @Fenced(resource = ["item:#{#sku}"])
 interface CoroutineItems : CoroutineCrudRepository<CoroutineItem, String>, CoroutineStock {
     @Modifying
@@ -42,11 +42,11 @@ interface CoroutineItems : CoroutineCrudRepository<CoroutineItem, String>, Corou
     suspend fun add(sku: String, n: Int): Int
 }
 
-/** Calls it from Java. */
+/** Lets Java tests call the repository. */
 class CoroutineItemsCaller(private val items: CoroutineItems) {
     private suspend fun changed(sku: String) = items.findById(sku)!!.let { it.copy(units = it.units + 1) }
 
-    /** Each kind of write, to the item with a key. */
+    /** Returns each kind of write, applied to the item with a given key. */
     fun writes(): List<Function<String, Mono<*>>> = listOf(
         write { items.add(it, 1) },
         write { items.removeUnits(it, -1) },

@@ -14,7 +14,7 @@ import kotlinx.coroutines.reactor.ReactorContext
 import kotlinx.coroutines.reactor.mono
 import reactor.core.publisher.Mono
 
-/** What a Kotlin application would write. */
+/** A service as a Kotlin application would write it. */
 open class SuspendingShop {
     @Locked("item:#{#id}")
     open suspend fun buy(id: String): String = leaseName()
@@ -50,7 +50,7 @@ open class SuspendingShop {
     }
 }
 
-/** Calls it from Java. */
+/** Lets Java tests call the shop. */
 class SuspendingShopCaller(private val shop: SuspendingShop) {
     fun buy(id: String): Mono<String> = mono { shop.buy(id) }
 
