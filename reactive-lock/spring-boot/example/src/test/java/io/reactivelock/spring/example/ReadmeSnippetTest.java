@@ -31,14 +31,14 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The lines of the README as they stand, in an application that has nothing else. */
+/** Runs the README's snippet unchanged, in an otherwise empty application. */
 @DisplayName("The README's lines for Spring Boot")
 @Tag("nightly")
 class ReadmeSnippetTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String SKU = "readme-" + ProcessHandle.current().pid();
 
-    /** What a reader has: imports, an entity, an application. */
+    /** The code that a reader adds: imports, an entity and an application. */
     private static final String AROUND = """
         package readme;
         import io.reactivelock.spring.Locked;
@@ -66,8 +66,8 @@ class ReadmeSnippetTest {
         """;
 
     @Test
-    @DisplayName("sell exactly what there is")
-    void sellExactly(@TempDir Path classes) throws Exception {
+    @DisplayName("sell exactly the stock")
+    void sellExactlyTheStock(@TempDir Path classes) throws Exception {
         compile(AROUND + snippet(), classes);
         try (URLClassLoader loader = new URLClassLoader(
                         new URL[] {classes.toUri().toURL()}, getClass().getClassLoader());
@@ -128,17 +128,17 @@ class ReadmeSnippetTest {
                         return code;
                     }
                 };
-        StringWriter said = new StringWriter();
+        StringWriter output = new StringWriter();
         boolean compiled = ToolProvider.getSystemJavaCompiler()
                 .getTask(
-                        said,
+                        output,
                         null,
                         null,
                         List.of("-parameters", "-proc:none", "-d", classes.toString()),
                         null,
                         List.of(source))
                 .call();
-        assertThat(compiled).as(said.toString()).isTrue();
+        assertThat(compiled).as(output.toString()).isTrue();
     }
 
     private static ConfigurableApplicationContext start(ClassLoader loader) throws ClassNotFoundException {
@@ -147,7 +147,7 @@ class ReadmeSnippetTest {
                 .resourceLoader(new DefaultResourceLoader(loader))
                 .web(WebApplicationType.NONE)
                 .run(
-                        // not the settings of the example
+                        // ignores the example's own settings
                         "--spring.config.location=optional:classpath:/none/",
                         "--spring.data.redis.url=" + RedisServer.shared().uri(),
                         "--spring.r2dbc.url=" + postgres.r2dbcUrl(),

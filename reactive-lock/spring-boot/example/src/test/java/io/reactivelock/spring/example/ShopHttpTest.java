@@ -27,7 +27,7 @@ import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Flux;
 
-/** The example over HTTP, on real servers. */
+/** Tests the example over HTTP, on real servers. */
 @SpringBootTest(webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
 @AutoConfigureWebTestClient(timeout = "1m")
 @DisplayName("The shop on Spring Boot, over HTTP")
@@ -52,7 +52,7 @@ class ShopHttpTest {
         registry.add("spring.r2dbc.password", postgres::password);
     }
 
-    /** Tables under {@code enforce} take no unfenced write, so that the fence is off for this one. */
+    /** Inserts a product with the triggers off, because an enforced table refuses unfenced writes. */
     private void product(String sku, int units) {
         database.sql("ALTER TABLE product DISABLE TRIGGER USER; INSERT INTO product VALUES ('" + sku + "', " + units
                         + "); ALTER TABLE product ENABLE TRIGGER USER")
@@ -71,7 +71,7 @@ class ShopHttpTest {
         return http.post().uri("/items/{sku}/purchase", sku).exchange();
     }
 
-    /** Comes again whenever it had to wait for too long, as buyers do on a busy machine. */
+    /** Retries after each timeout, which is common on a busy machine. */
     private WebTestClient.ResponseSpec patientPurchase(String sku) {
         AtomicInteger status = new AtomicInteger();
         while (true) {
@@ -85,8 +85,8 @@ class ShopHttpTest {
     }
 
     @Test
-    @DisplayName("a crowd buys exactly what is there")
-    void sellsExactly() {
+    @DisplayName("concurrent buyers buy exactly the stock")
+    void sellsExactlyTheStock() {
         product("crowd", 20);
         WebClient client = WebClient.create("http://localhost:" + port);
         Map<Integer, AtomicInteger> answers = new ConcurrentHashMap<>();
@@ -97,7 +97,7 @@ class ShopHttpTest {
                                 .uri("/items/crowd/purchase")
                                 .exchangeToMono(response -> response.releaseBody()
                                         .thenReturn(response.statusCode().value()))
-                                // on a slow machine, who has waited for too long is told to come again
+                                // on a slow machine, a buyer that times out gets 503 and retries
                                 .filter(status -> status != 503)
                                 .repeatWhenEmpty(again -> again),
                         50)
@@ -110,8 +110,8 @@ class ShopHttpTest {
     }
 
     @Test
-    @DisplayName("404 for what there is not, 410 for what is sold out")
-    void refusesOfItsOwn() {
+    @DisplayName("404 for an unknown item, 410 for a sold-out item")
+    void answers404ForUnknownAnd410ForSoldOutItems() {
         product("none", 0);
         patientPurchase("unheard-of").expectStatus().isNotFound().expectBody();
         patientPurchase("none").expectStatus().isEqualTo(410).expectBody();
@@ -119,12 +119,12 @@ class ShopHttpTest {
 
     @Test
     @DisplayName("409 for a holder that was overtaken before it wrote, and nothing is written")
-    void stale() {
+    void answers409ForAStaleHolder() {
         product("stale", 3);
         database.sql("CREATE FUNCTION overtake_shop() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
                         + " UPDATE public.fencing_guard SET token = NEW.token + 1, holder = repeat('f', 32)"
                         + " WHERE resource = NEW.resource; RETURN NULL; END $$;"
-                        // as the advance is committed
+                        // fires when the advance commits
                         + " CREATE CONSTRAINT TRIGGER overtake_shop AFTER INSERT OR UPDATE ON fencing_guard"
                         + " DEFERRABLE INITIALLY DEFERRED FOR EACH ROW"
                         + " WHEN (NEW.resource = 'item:stale' AND pg_trigger_depth() = 0)"
@@ -143,8 +143,9 @@ class ShopHttpTest {
     }
 
     @Test
-    @DisplayName("503 with Retry-After where others are at it, and the actuator shows who holds and who waits")
-    void busy() {
+    @DisplayName("503 with Retry-After while another client holds the lock, and the actuator reports locks, health and"
+            + " meters")
+    void answers503WhileTheLockIsBusy() {
         product("busy", 1);
         LockClient other =
                 LockClient.create(RedisLockBackend.create(RedisServer.shared().uri()));

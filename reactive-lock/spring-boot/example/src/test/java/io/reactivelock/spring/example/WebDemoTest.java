@@ -18,18 +18,18 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 15, unit = TimeUnit.MINUTES) // three JVMs, on a busy machine
 @DisplayName("./demo --web")
 class WebDemoTest {
-    private final ByteArrayOutputStream said = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
     @Test
-    @DisplayName("--load: sells exactly, though one of two instances stands still in the middle of a sale")
-    void sellsExactly() {
+    @DisplayName("--load: sells exactly the stock, although one of two instances pauses in the middle of a sale")
+    void sellsExactlyTheStockDespiteAPause() {
         int exitCode = WebDemo.run(
-                new PrintStream(said, true, StandardCharsets.UTF_8),
+                new PrintStream(output, true, StandardCharsets.UTF_8),
                 "--load",
                 "--port",
                 String.valueOf(twoFreePorts()));
 
-        String text = said.toString(StandardCharsets.UTF_8);
+        String text = output.toString(StandardCharsets.UTF_8);
         assertThat(text)
                 .contains(
                         "is paused in the middle of a sale",
@@ -40,7 +40,7 @@ class WebDemoTest {
         assertThat(exitCode).as(text).isZero();
     }
 
-    /** Below those that systems give away by themselves: the second is bound only when the first instance has started. */
+    /** Picks ports below the ephemeral range, because the second is bound only after the first instance has started. */
     private static int twoFreePorts() {
         while (true) {
             int port = ThreadLocalRandom.current().nextInt(15_000, 32_000);
@@ -48,7 +48,7 @@ class WebDemoTest {
                     ServerSocket second = new ServerSocket(port + 1)) {
                 return Math.min(first.getLocalPort(), second.getLocalPort());
             } catch (IOException taken) {
-                // by somebody else: the next one
+                // another process has the port, so try the next pair
             }
         }
     }

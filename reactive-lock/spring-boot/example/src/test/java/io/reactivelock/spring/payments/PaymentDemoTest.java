@@ -21,8 +21,8 @@ class PaymentDemoTest {
     private static final Order ONCE = new Order(List.of(FIRST, FIRST), List.of(1L));
     private static final Order TWICE = new Order(List.of(FIRST, FIRST), List.of(1L, 2L));
 
-    private final ByteArrayOutputStream said = new ByteArrayOutputStream();
-    private final PrintStream out = new PrintStream(said, true, StandardCharsets.UTF_8);
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private final PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
 
     @Test
     @Tag("nightly")
@@ -31,7 +31,7 @@ class PaymentDemoTest {
     void chargesEachOrderOnce() {
         int exitCode = PaymentDemo.run(out);
 
-        String text = said.toString(StandardCharsets.UTF_8);
+        String text = output.toString(StandardCharsets.UTF_8);
         assertThat(text)
                 .contains("kill -9")
                 .containsPattern("requests +200 +200\\R")
@@ -63,7 +63,7 @@ class PaymentDemoTest {
     @DisplayName("fails if the control charges no order twice")
     void failsWithoutDuplicatesInTheControl() {
         assertThat(exitCode(ONCE, ONCE)).isOne();
-        assertThat(said.toString(StandardCharsets.UTF_8)).contains("proves nothing");
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains("proves nothing");
     }
 
     private int exitCode(Order control, Order filtered) {
