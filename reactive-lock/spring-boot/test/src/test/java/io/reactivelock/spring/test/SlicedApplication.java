@@ -8,7 +8,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
 import reactor.core.publisher.Mono;
 
-/** A service of which the tests take slices. Its Redis is nowhere. */
+/** A service for the slice tests. No Redis exists at its address. */
 @SpringBootApplication
 class SlicedApplication {
     @RestController

@@ -24,7 +24,7 @@ class WebSliceTest {
 
     @Test
     @DisplayName("has locks in memory, by the application's profiles")
-    void hasLocks() {
+    void hasLocksInMemoryWithTheApplicationsProfiles() {
         assertThat(backend).isInstanceOf(InMemoryLockBackend.class);
         web.get()
                 .uri("/items/1/token")
