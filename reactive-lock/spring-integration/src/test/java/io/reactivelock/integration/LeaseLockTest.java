@@ -67,7 +67,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("is re-entrant across obtain and expiry, and belongs to its thread")
-    void reentrant() throws Exception {
+    void isReentrantAndOwnedByItsThread() throws Exception {
         lock.lock();
         Lease lease = registry.lease("key");
         registry.expireUnusedOlderThan(0);
@@ -91,7 +91,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("costs no memory unless it is held or awaited")
-    void boundedMemory() throws Exception {
+    void costsNoMemoryUnlessHeldOrAwaited() throws Exception {
         for (int key = 0; key < 1_000_000; key++) {
             registry.obtain(key);
         }
@@ -103,7 +103,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("rejects re-entry after a loss, keeps local threads out, and reports the loss at the last unlock")
-    void loss() throws Exception {
+    void reportsALossAtTheLastUnlock() throws Exception {
         lock.lock();
         lock.lock();
         store.endLease(NAME);
@@ -120,7 +120,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("reports a loss that only the release reveals")
-    void unnoticedLoss() {
+    void reportsALossThatOnlyTheReleaseReveals() {
         lock.lock();
         store.steal(NAME);
         assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
@@ -128,7 +128,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("takes its time to live as the lease time, and renews it")
-    void renews() {
+    void renewsItsTimeToLive() {
         lock.lock(ofSeconds(3));
         assertThat(store.remaining(NAME)).isEqualTo(ofSeconds(3));
         registry.renewLock("key", ofSeconds(1));
@@ -139,7 +139,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("without renewal ends after its time to live, which renewLock and re-entry start again")
-    void manualRenewal() throws Exception {
+    void endsAfterItsTimeToLiveWithoutRenewal() throws Exception {
         LeaseLockRegistry manual =
                 LeaseLockRegistry.create(locks, LockRequest.of("app").withoutRenewal());
         DistributedLock expiring = manual.obtain("key");
@@ -200,7 +200,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("is entered again during an outage, but reports a longer time to live that the store lacks")
-    void reentryInAnOutage() throws Exception {
+    void allowsReentryDuringAnOutage() throws Exception {
         network.always(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
         Worker<?> holder = Worker.start(() -> {
             lock.lock(ofMinutes(100));
@@ -223,7 +223,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("C13 keeps its lease after the client has closed, until the unlock")
-    void closedClient() {
+    void keepsItsLeaseAfterTheClientHasClosed() {
         lock.lock();
         locks.close().subscribe();
         time.advanceTimeBy(ofSeconds(100));
@@ -234,7 +234,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("ends a time to live after its thread has died, also for the threads of this registry")
-    void deadThread() throws Exception {
+    void expiresAfterItsThreadHasDied() throws Exception {
         Worker<Boolean> forgetful = Worker.start(() -> lock.tryLock() && lock.tryLock(0, SECONDS));
         assertThat(forgetful.result()).isTrue();
         forgetful.thread().join();
@@ -246,8 +246,8 @@ class LeaseLockTest {
     }
 
     @Test
-    @DisplayName("B15 ends at maxHold, whatever time to live it gets")
-    void maxHold() {
+    @DisplayName("B15 ends at maxHold, regardless of its time to live")
+    void endsAtMaxHold() {
         LeaseLockRegistry limited = LeaseLockRegistry.create(
                 locks, LockRequest.of("app").withoutRenewal().maxHold(ofSeconds(50)));
         limited.obtain("key").lock();
@@ -283,7 +283,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("A3 leaves no lease when an interrupt comes before the grant's reply")
-    void interruptBeforeReply() throws Exception {
+    void anInterruptBeforeTheReplyLeavesNoLease() throws Exception {
         network.next(LockOperation.TRY_ACQUIRE, LockFault.delayReply(ofSeconds(1)));
         Worker<?> waiter = Worker.start(
                 () -> assertThatThrownBy(lock::lockInterruptibly).isInstanceOf(InterruptedException.class));
@@ -297,7 +297,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("gets a free lock from a store that is slower than the caller's time")
-    void slowStore() throws Exception {
+    void getsAFreeLockFromASlowStore() throws Exception {
         network.next(LockOperation.TRY_ACQUIRE, LockFault.delayReply(ofSeconds(1)));
         Worker<Boolean> waiter = Worker.start(() -> {
             boolean taken = lock.tryLock(1, NANOSECONDS);
@@ -311,7 +311,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("accepts any time to wait")
-    void extremeTimes() throws Exception {
+    void acceptsAnyWaitTime() throws Exception {
         assertThat(lock.tryLock(Long.MAX_VALUE, DAYS)).isTrue();
         assertThat(lock.tryLock(ofSeconds(Long.MAX_VALUE), ofSeconds(1))).isTrue();
         lock.unlock();
@@ -324,7 +324,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("A4 throws if the store fails, also at the end of a wait, and then frees the thread's state")
-    void storeFailure() throws Exception {
+    void throwsIfTheStoreFails() throws Exception {
         network.next(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.PERMANENT));
         assertThatThrownBy(lock::tryLock)
                 .isInstanceOf(CannotAcquireLockException.class)
@@ -389,7 +389,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("keeps no lease if the guard fails, or rejects every token")
-    void failedAdvance() {
+    void keepsNoLeaseAfterAFailedAdvance() {
         for (RuntimeException failure : List.of(
                 new FencingGuardException(FencingGuardException.Kind.PERMANENT, "no schema", null),
                 new StaleTokenException(NAME, 1, 2, null))) {
@@ -413,7 +413,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("has a name for every key, and two keys share it only if their text is equal")
-    void names() throws Exception {
+    void derivesADistinctNameForEachKey() throws Exception {
         UUID id = UUID.randomUUID();
         assertThat(nameOf(id)).isEqualTo("app:" + id);
         assertThat(nameOf(42L)).isEqualTo("app:42");
@@ -436,7 +436,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("rejects bad arguments at call time")
-    void badArguments() throws Exception {
+    void rejectsBadArguments() throws Exception {
         assertThatThrownBy(() -> registry.obtain(new Object())).hasMessageContaining("must be a string, UUID");
         assertThatThrownBy(() -> lock.lock(Duration.ZERO)).hasMessageContaining("lease time");
         assertThatThrownBy(() -> LeaseLockRegistry.create(locks, "p".repeat(447)))

@@ -97,7 +97,7 @@ abstract class OnStore {
 
     @Test
     @DisplayName("elects one leader, with a higher token after a yield and after a stop")
-    void leaders() {
+    void electsOneLeaderWithRisingTokens() {
         try (Contender one = new Contender(first)) {
             until(one::leads);
             try (Contender two = new Contender(second)) {
@@ -123,7 +123,7 @@ abstract class OnStore {
 
     @Test
     @DisplayName("revokes the leadership after a loss, and lets that instance lead again")
-    void lostLeadership() {
+    void revokesTheLeadershipAfterALoss() {
         try (Contender one = new Contender(first)) {
             until(one::leads);
             Lease lost = one.term();
@@ -139,7 +139,7 @@ abstract class OnStore {
 
     @Test
     @DisplayName("lets two aggregators on one message store release a group once; local locks release it twice")
-    void aggregators() throws Exception {
+    void twoAggregatorsReleaseAGroupOnce() throws Exception {
         assertThat(releasesOfOneGroup(first, second)).isOne();
         assertThat(releasesOfOneGroup(new DefaultLockRegistry(), new DefaultLockRegistry()))
                 .isEqualTo(2);
@@ -179,7 +179,7 @@ abstract class OnStore {
 
     @Test
     @DisplayName("lets the duplicate of an idempotent receiver wait for a failing original; local locks discard it")
-    void idempotentReceivers() throws Exception {
+    void aDuplicateWaitsForAFailingOriginal() throws Exception {
         assertThat(paymentsAfterAFailure(first, second)).isOne();
         assertThat(paymentsAfterAFailure(new DefaultLockRegistry(), new DefaultLockRegistry()))
                 .isZero();
@@ -221,7 +221,7 @@ abstract class OnStore {
 
     @Test
     @DisplayName("G1 rejects the event loops of Reactor and Netty")
-    void eventLoops() throws Exception {
+    void rejectsEventLoops() throws Exception {
         Callable<Throwable> rejected = () -> assertThatThrownBy(first.obtain("key")::lock)
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("must not run on the event loop")
@@ -238,7 +238,7 @@ abstract class OnStore {
 
     @Test
     @DisplayName("loses no update of many threads, which are virtual from JDK 21")
-    void manyThreads() throws Exception {
+    void losesNoUpdateOfManyThreads() throws Exception {
         int[] counter = {0};
         ExecutorService threads = virtualThreads();
         try {
@@ -273,7 +273,7 @@ abstract class OnStore {
 
     @Test
     @DisplayName("F5 ends an interrupted wait without a lease, and unlocks on an interrupted thread")
-    void interrupts() throws Exception {
+    void anInterruptEndsTheWaitWithoutALease() throws Exception {
         Lock held = first.obtain("key");
         held.lock();
         Worker<?> waiter = Worker.start(() ->
@@ -291,7 +291,7 @@ abstract class OnStore {
 
     @Test
     @DisplayName("D4 advances a guard at each grant, also above a fence that is ahead of the store")
-    void fencing() throws Exception {
+    void advancesTheGuardAtEachGrant() throws Exception {
         R2dbcFencingGuard guard = R2dbcFencingGuard.create(servers.r2dbc);
         guard.createSchema().block(PATIENCE);
         LeaseLockRegistry guarded = first.guard(guard);

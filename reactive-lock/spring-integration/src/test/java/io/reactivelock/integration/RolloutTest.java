@@ -81,7 +81,7 @@ class RolloutTest {
     @ParameterizedTest
     @EnumSource
     @DisplayName("excludes an old instance in both directions, which it does not without the option")
-    void excludes(Old kind) throws Exception {
+    void excludesAnOldInstanceInBothDirections(Old kind) throws Exception {
         UUID key = UUID.randomUUID();
         Lock old = oldRegistry(kind).obtain(key.toString());
         Lock both = migrating(kind).obtain(key);
@@ -108,7 +108,7 @@ class RolloutTest {
     @ParameterizedTest
     @EnumSource
     @DisplayName("keeps the old lock alive while the thread works, and reports its loss")
-    void renewsAndLoses(Old kind) {
+    void renewsTheOldLockAndReportsItsLoss(Old kind) {
         LeaseLockRegistry registry = migrating(kind);
         Lock lock = registry.obtain("key");
         lock.lock();
@@ -128,7 +128,7 @@ class RolloutTest {
     @ParameterizedTest
     @EnumSource
     @DisplayName("frees the old lock when an interrupt ends the wait for the new one")
-    void interrupt(Old kind) throws Exception {
+    void freesTheOldLockAfterAnInterrupt(Old kind) throws Exception {
         Lock onlyNew = LeaseLockRegistry.create(locks, template).obtain("key");
         Lock both = migrating(kind).obtain("key");
         onlyNew.lock();
@@ -147,7 +147,7 @@ class RolloutTest {
     @ParameterizedTest
     @EnumSource
     @DisplayName("has one leader among an old and a new initiator, and two without the option")
-    void leaders(Old kind) {
+    void hasOneLeaderAmongOldAndNewInstances(Old kind) {
         try (Contender old = new Contender(oldRegistry(kind))) {
             until(old::leads);
             try (Contender control = new Contender(LeaseLockRegistry.create(locks, template))) {
@@ -171,7 +171,7 @@ class RolloutTest {
     @ParameterizedTest
     @EnumSource
     @DisplayName("gives the old lock the time of renewLock before that call returns")
-    void renewLock(Old kind) {
+    void passesRenewLockOnToTheOldLock(Old kind) {
         LeaseLockRegistry registry = migrating(kind);
         Lock lock = registry.obtain("key");
         registry.obtain("key").lock(Duration.ofSeconds(59));
@@ -183,7 +183,7 @@ class RolloutTest {
 
     @Test
     @DisplayName("survives a failed renewal of the old lock")
-    void failedRenewal() {
+    void survivesAFailedRenewalOfTheOldLock() {
         AtomicInteger renewals = new AtomicInteger();
         Lock lock = withRenewal(template, () -> {
                     if (renewals.incrementAndGet() == 1) {
@@ -201,7 +201,7 @@ class RolloutTest {
     @Test
     @Tag("nightly")
     @DisplayName("counts the old lock as lost when its renewal hangs for the time to live")
-    void stalledRenewal() {
+    void losesTheOldLockIfItsRenewalHangs() {
         Semaphore reply = new Semaphore(0);
         LeaseLockRegistry registry =
                 withRenewal(template.leaseTime(Duration.ofSeconds(5)), reply::acquireUninterruptibly);
@@ -215,7 +215,7 @@ class RolloutTest {
     @Test
     @Tag("nightly")
     @DisplayName("lets the old lock expire after maxHold, although the thread hangs")
-    void maxHold() throws Exception {
+    void letsTheOldLockExpireAfterMaxHold() throws Exception {
         Lock hung = LeaseLockRegistry.create(
                         locks, template.leaseTime(Duration.ofSeconds(5)).maxHold(Duration.ofSeconds(3)))
                 .alsoLock(oldRegistry(Old.REDIS))

@@ -42,7 +42,7 @@ class StarterTest {
 
     @Test
     @DisplayName("elects a leader, whose shutdown frees the lock for the next instance")
-    void leads() {
+    void electsALeaderAndFreesTheLockOnShutdown() {
         for (int instance = 0; instance < 2; instance++) {
             try (ConfigurableApplicationContext context = new SpringApplicationBuilder(Leading.class)
                     .bannerMode(Banner.Mode.OFF)
