@@ -94,7 +94,7 @@ class ConnectionLenderTest {
 
     @Test
     @DisplayName("work without a deadline outlasts the timeout, and its result follows the return")
-    void lendsForAnyTime() {
+    void workWithoutADeadlineOutlastsTheTimeout() {
         grant.tryEmitValue(pooled);
         lender.lend(borrowed -> reply.asMono()).subscribe(events::add, events::add);
         time.advanceTimeBy(LIMIT.multipliedBy(2));

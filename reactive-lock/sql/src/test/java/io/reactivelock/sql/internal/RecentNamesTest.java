@@ -11,7 +11,7 @@ class RecentNamesTest {
 
     @Test
     @DisplayName("most of a thousand similar names are known, each once")
-    void similarNames() {
+    void remembersMostSimilarNamesOnce() {
         IntStream.range(0, 1_000).forEach(i -> names.add("order:" + i));
 
         assertThat(removed("order:", 1_000)).isGreaterThan(900);
@@ -20,7 +20,7 @@ class RecentNamesTest {
 
     @Test
     @DisplayName("G7: a full table forgets older names, and knows no other names")
-    void full() {
+    void aFullTableForgetsOlderNames() {
         IntStream.range(0, 100_000).forEach(i -> names.add("order:" + i));
 
         assertThat(removed("item:", 1_000)).isZero();

@@ -16,7 +16,7 @@ class ReplyTimeoutsTest {
     private static final Duration LENGTH = Duration.ofSeconds(30);
 
     @Test
-    void aSlowAnswerKeepsNothingOfThoseBehindIt() { // G7
+    void aSlowReplyRetainsNoLaterWaits() { // G7
         ReplyTimeouts timeouts = new ReplyTimeouts(Duration.ofDays(1));
         Disposable slow = timeouts.limit(Mono.never()).subscribe();
 
@@ -31,7 +31,7 @@ class ReplyTimeoutsTest {
     }
 
     @Test
-    void everyWaitEndsInItsOwnTimeWhoeverIsAnswered() { // G7
+    void eachWaitTimesOutOnTimeWhenOthersAreCancelled() { // G7
         List<Integer> ended = new ArrayList<>();
         List<Disposable> waits = new ArrayList<>();
         StepVerifier.withVirtualTime(() -> {
@@ -58,15 +58,15 @@ class ReplyTimeoutsTest {
     @Test
     void aSubscriberThatThrowsEndsNoOtherWait() { // G8
         ReplyTimeouts timeouts = new ReplyTimeouts(Duration.ofMillis(1));
-        Sinks.Empty<Void> told = Sinks.empty();
+        Sinks.Empty<Void> expiry = Sinks.empty();
         timeouts.begin(new ReplyTimeouts.Wait() {
             @Override
             void expired() {
-                told.tryEmitEmpty();
+                expiry.tryEmitEmpty();
                 throw new IllegalStateException("as planned");
             }
         });
-        told.asMono().block(Duration.ofMinutes(2));
+        expiry.asMono().block(Duration.ofMinutes(2));
         StepVerifier.create(timeouts.limit(Mono.never())).expectError().verify(Duration.ofMinutes(2));
     }
 }
