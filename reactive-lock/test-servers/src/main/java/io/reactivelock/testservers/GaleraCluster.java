@@ -115,7 +115,7 @@ public final class GaleraCluster implements AutoCloseable {
         return nodes.stream().map(node -> database.at(node.host(), node.port())).toList();
     }
 
-    /** Waits until each node has applied what the other had committed before this call. */
+    /** Waits until each node has applied all commits that the other node made before this call. */
     public void awaitReplication() {
         nodes.forEach(node -> node.root().execute("SET wsrep_sync_wait = 1", "SELECT COUNT(*) FROM wsrep_cluster"));
     }

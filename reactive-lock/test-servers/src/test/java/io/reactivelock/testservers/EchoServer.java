@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** Sends back what it gets, and remembers what each connection got and how it ended. */
+/** Echoes its input, and records each connection's input and how the connection ended. */
 final class EchoServer implements Closeable {
     private final ServerSocket listener;
     final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();

@@ -21,7 +21,7 @@ class GaleraClusterTest {
 
     @Test
     @DisplayName("both nodes take writes, and the later commit of two writes to one row fails")
-    void conflict() throws SQLException {
+    void theLaterOfTwoConflictingCommitsFails() throws SQLException {
         try (GaleraCluster cluster = GaleraCluster.start()) {
             List<MySqlDatabase> nodes = cluster.newDatabase();
             nodes.get(0).execute("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES (1, 0)");

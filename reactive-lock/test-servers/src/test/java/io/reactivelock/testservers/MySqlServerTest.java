@@ -20,7 +20,7 @@ class MySqlServerTest {
 
     @Test
     @DisplayName("the user of a new database reaches it with both R2DBC drivers, and has no right on another")
-    void newDatabase() {
+    void aNewDatabaseHasItsOwnUser() {
         MySqlDatabase database = MYSQL.server().newDatabase();
         MySqlDatabase other = MYSQL.server().newDatabase();
 
@@ -32,7 +32,7 @@ class MySqlServerTest {
 
     @Test
     @DisplayName("a killed server restarts with its options and its committed rows")
-    void restart() {
+    void restartsWithItsOptionsAndRows() {
         try (MySqlServer server = MySqlServer.start("--max-connections=77")) {
             MySqlDatabase database = server.newDatabase();
             database.execute("CREATE TABLE t (id INT)", "INSERT INTO t VALUES (42)");
@@ -49,7 +49,7 @@ class MySqlServerTest {
 
     @Test
     @DisplayName("a named server is used as it is, and cannot be killed")
-    void named() {
+    void aNamedServerCannotBeKilled() {
         MySqlServer shared = MYSQL.server();
         MySqlServer named = MySqlServer.named(shared.flavour(), shared.root().r2dbcMariadbUrl());
 

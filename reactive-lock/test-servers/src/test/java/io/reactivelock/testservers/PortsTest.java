@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class PortsTest {
     @Test
-    void triesAnotherPortWhereSomebodyTookTheFirst() throws IOException {
+    void triesAnotherPortIfTheFirstIsTaken() throws IOException {
         List<Integer> tried = new ArrayList<>();
         List<ServerSocket> thieves = new ArrayList<>();
         int started = Ports.tryUntilFree(port -> {
@@ -47,14 +47,14 @@ class PortsTest {
     }
 
     @Test
-    void givesNoneThatTheSystemMayGiveToAnybodyWhileAServerStarts() {
+    void returnsDistinctPortsBelowTheEphemeralRange() {
         assertThat(IntStream.range(0, 100).map(i -> Ports.free()))
                 .doesNotHaveDuplicates()
                 .allMatch(port -> port <= Ports.LAST);
     }
 
     @Test
-    void doesNotHideAFailureOfAnotherCause() {
+    void doesNotRetryAFailureWithAnotherCause() {
         List<Integer> tried = new ArrayList<>();
         assertThatThrownBy(() -> Ports.tryUntilFree(port -> {
                     tried.add(port);

@@ -18,7 +18,7 @@ class PostgresServerTest {
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @Test
-    void sharesOneServerPerJvmThatNobodyCloses(PostgresServer injected) throws SQLException {
+    void sharesOneServerPerJvmAndIgnoresClose(PostgresServer injected) throws SQLException {
         POSTGRES.server().close();
 
         assertThat(injected).isSameAs(POSTGRES.server());
@@ -30,7 +30,7 @@ class PostgresServerTest {
     }
 
     @Test
-    void startsAServerOfItsOwnWithSettingsAndLeavesNothingOfIt() throws SQLException {
+    void startsAndStopsADedicatedServerWithSettings() throws SQLException {
         PostgresServer server =
                 PostgresServer.start(Map.of("fsync", "on", "log_line_prefix", "it's %m ", "max_connections", "33"));
         try (server) {
@@ -43,13 +43,13 @@ class PostgresServerTest {
             assertThat(show(server, "log_line_prefix")).isEqualTo("it's %m ");
             assertThat(show(server, "max_connections")).isEqualTo("33");
         }
-        // its process may be left as a zombie where the JVM's environment has no init that waits for it
+        // checks the port, because the process may remain a zombie in an environment without an init process
         assertThatThrownBy(() -> show(server, "fsync")).hasRootCauseInstanceOf(ConnectException.class);
     }
 
     @Test
-    @DisplayName("a server that is killed and restarted recovers what was committed, as from a crash")
-    void restarts() throws SQLException {
+    @DisplayName("a killed and restarted server recovers its committed data")
+    void recoversCommittedDataAfterARestart() throws SQLException {
         try (PostgresServer server = PostgresServer.start()) {
             long first = server.pid().orElseThrow();
             execute(server, "CREATE TABLE kept AS SELECT 1", "CREATE UNLOGGED TABLE emptied_by_recovery AS SELECT 1");
@@ -65,7 +65,7 @@ class PostgresServerTest {
     }
 
     @Test
-    void refusesToRestartWhatIsNotItsOwn(PostgresServer shared) {
+    void refusesToRestartAnExternalServer(PostgresServer shared) {
         PostgresServer named = PostgresServer.named(shared.r2dbcUrl());
         assertThatThrownBy(named::restart)
                 .isInstanceOf(IllegalStateException.class)

@@ -58,7 +58,7 @@ class ReaperTest {
         assertThat(directory).doesNotExist();
     }
 
-    /** Prints the process and the directory of a server that it starts, and waits to be killed. */
+    /** Starts a server, prints its process id and directory, and waits to be killed. */
     static final class ServerOwner {
         private ServerOwner() {}
 

@@ -18,7 +18,7 @@ class RedisClusterTest {
     private static final int SLOT = SlotHash.getSlot(KEY);
 
     @Test
-    @DisplayName("a slot that moves redirects first with ASK, then with MOVED, and takes its keys along")
+    @DisplayName("a moving slot redirects first with ASK, then with MOVED, and takes its keys along")
     void movesSlots() {
         try (RedisCluster redis = RedisCluster.start();
                 RedisAdmin admin = new RedisAdmin()) {
@@ -46,8 +46,8 @@ class RedisClusterTest {
     }
 
     @Test
-    @DisplayName("without replicas, the others go on without a dead node, and its slots are served by nobody")
-    void goesOnWithoutTheDead() {
+    @DisplayName("without replicas, the other nodes keep working after a node dies, and no node takes over its slots")
+    void keepsServingOtherSlotsAfterANodeDies() {
         try (RedisCluster redis = RedisCluster.start();
                 RedisAdmin admin = new RedisAdmin()) {
             int dead = redis.nodeOf(SLOT);
@@ -63,7 +63,7 @@ class RedisClusterTest {
 
     @Test
     @DisplayName("with replicas, a replica takes over; nothing is left of a closed Cluster")
-    void replacesTheDead() {
+    void aReplicaReplacesADeadNode() {
         int second;
         try (RedisAdmin admin = new RedisAdmin()) {
             try (RedisCluster redis = RedisCluster.startWithReplicas()) {
@@ -86,8 +86,8 @@ class RedisClusterTest {
     }
 
     @Test
-    @DisplayName("a node that is restarted empty is the node that it was")
-    void restartsANode() {
+    @DisplayName("a node that restarts empty keeps its identity and its slots")
+    void aRestartedNodeKeepsItsSlots() {
         try (RedisCluster redis = RedisCluster.start();
                 RedisAdmin admin = new RedisAdmin()) {
             int node = redis.nodeOf(SLOT);

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 @Tag("nightly")
 class RedisSentinelTest {
     @Test
-    @DisplayName("a failover that is asked for makes a replica the master, with what was replicated")
-    void failsOver() {
+    @DisplayName("a requested failover promotes a replica, which has only the replicated data")
+    void promotesAReplicaOnRequest() {
         try (RedisSentinel redis = RedisSentinel.start();
                 RedisAdmin admin = new RedisAdmin()) {
             int first = redis.masterPort();
@@ -59,7 +59,7 @@ class RedisSentinelTest {
                 server(redis, first).restart();
                 redis.demote(first);
                 RedisAdmin.await(
-                        "the former master has what the new one has",
+                        "the former master has the new master's data",
                         () -> admin.<Long>ask(first, former -> former.exists("a")) == 1);
             }
             assertThatThrownBy(() -> admin.ask(second, master -> master.ping()))

@@ -16,7 +16,7 @@ class RedisServerTest {
     static final RedisExtension REDIS = new RedisExtension();
 
     @Test
-    void sharesOneServerPerJvmThatNobodyCloses(RedisServer injected) {
+    void sharesOneServerPerJvmAndIgnoresClose(RedisServer injected) {
         REDIS.server().close();
 
         assertThat(injected).isSameAs(REDIS.server());
@@ -27,7 +27,7 @@ class RedisServerTest {
     }
 
     @Test
-    void startsAServerOfItsOwnAndLeavesNothingOfIt() {
+    void startsAndStopsADedicatedServer() {
         URI uri;
         ProcessHandle process;
         try (RedisServer server = RedisServer.start("requirepass secret")) {
@@ -41,8 +41,8 @@ class RedisServerTest {
     }
 
     @Test
-    @DisplayName("a server that is killed and restarted has what it persisted, unless it is to be empty")
-    void restarts() {
+    @DisplayName("a killed and restarted server keeps its persisted data, unless it restarts empty")
+    void restartsWithOrWithoutItsData() {
         try (RedisServer server = RedisServer.start("appendonly yes", "appendfsync no");
                 RedisAdmin admin = new RedisAdmin()) {
             long first = server.pid().orElseThrow();
@@ -64,7 +64,7 @@ class RedisServerTest {
     }
 
     @Test
-    void refusesToRestartWhatIsNotItsOwn(RedisServer shared) {
+    void refusesToRestartAnExternalServer(RedisServer shared) {
         RedisServer named = RedisServer.running(URI.create(shared.uri()), "as named");
         assertThatThrownBy(named::restart)
                 .isInstanceOf(IllegalStateException.class)

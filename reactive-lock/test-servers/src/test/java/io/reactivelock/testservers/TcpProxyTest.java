@@ -46,14 +46,14 @@ class TcpProxyTest {
     }
 
     @Test
-    void passesOnAndEndsWithEitherSide() throws Exception {
+    void forwardsAnOrderlyClose() throws Exception {
         client.socket.shutdownOutput();
         assertThat(server.ended.poll(2, TimeUnit.MINUTES)).isEqualTo(new Ended("hello", Cut.FIN));
         client.expectEnd(Cut.FIN);
     }
 
     @Test
-    void passesOnAReset() throws Exception {
+    void forwardsAReset() throws Exception {
         Socket inServer = server.opened.take();
         inServer.setOption(StandardSocketOptions.SO_LINGER, 0);
         inServer.close();
@@ -61,7 +61,7 @@ class TcpProxyTest {
     }
 
     @Test
-    void whatIsReceivedIsCounted() throws IOException {
+    void countsReceivedBytes() throws IOException {
         for (int i = 1; i <= 5_000; i++) {
             client.send("x");
             assertThat(client.receive(1)).isEqualTo("x");
@@ -141,7 +141,7 @@ class TcpProxyTest {
     }
 
     @Test
-    void passesOnAtOnceWhatIsLateWhenItHeals() throws IOException {
+    void forwardsDelayedBytesAtOnceWhenHealed() throws IOException {
         proxy.delayReplies(Duration.ofHours(1));
         client.send("late");
         await(proxy.whenReplyBytes(9));
@@ -152,7 +152,7 @@ class TcpProxyTest {
     @Test
     void drainsRepliesSlowly() throws IOException {
         proxy.drainRepliesSlowly(3, Duration.ofMillis(100));
-        client.send("x"); // for the read that has begun
+        client.send("x"); // completes the read that was already waiting
         assertThat(client.receive(1)).isEqualTo("x");
         long start = System.nanoTime();
         client.send("abcdefghi");
@@ -162,7 +162,7 @@ class TcpProxyTest {
 
     @ParameterizedTest
     @EnumSource
-    void cutsNow(Cut cut) throws Exception {
+    void cutsOpenConnectionsAtOnce(Cut cut) throws Exception {
         proxy.cut(cut);
         client.expectEnd(cut);
         assertThat(server.ended.poll(2, TimeUnit.MINUTES)).isEqualTo(new Ended("hello", cut));
@@ -244,7 +244,7 @@ class TcpProxyTest {
     }
 
     @Test
-    void resetsConnectionsToAServerThatIsNotThere() throws IOException {
+    void resetsConnectionsIfTheServerIsDown() throws IOException {
         int free;
         try (ServerSocket socket = new ServerSocket(0)) {
             free = socket.getLocalPort();
