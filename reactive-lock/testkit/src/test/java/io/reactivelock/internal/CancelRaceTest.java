@@ -32,8 +32,8 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Cancels that race with grants on real threads, against a server that answers from other threads. In the package of the engine, for it
- * looks at what the engine holds afterwards, which has to be nothing.
+ * Races cancels with grants on real threads, against a server that answers from other threads. The test is in the
+ * engine's package, so that it can assert that the engine holds nothing afterwards.
  */
 class CancelRaceTest {
     private static final int RACES = Integer.getInteger("reactivelock.races", 20_000);
@@ -64,7 +64,7 @@ class CancelRaceTest {
 
     @Test
     @DisplayName("A3, F5, G7: cancels at any moment leave no lock, no waiter, no timer")
-    void leaveNothingBehindACancel() {
+    void cancelsLeaveNoLockWaiterOrTimer() {
         Flux.range(0, RACES)
                 .flatMap(
                         i -> Mono.<Void>create(done -> {
@@ -87,7 +87,7 @@ class CancelRaceTest {
     static Stream<UnaryOperator<Mono<Lease>>> operatorsThatGiveUp() {
         return Stream.of(
                 lease -> lease.timeout(soon(), Mono.empty()),
-                // a zip that has the lease and ends without it does not cancel, but tells the discard hook
+                // a zip that ends while it buffers the lease does not cancel, but calls the discard hook
                 lease -> Mono.zip(lease, soon().then(Mono.<Integer>empty()), (value, other) -> value)
                         .doOnDiscard(Lease.class, unused -> unused.release().subscribe()),
                 lease -> Mono.firstWithSignal(lease, soon().then(Mono.empty())),
@@ -114,8 +114,9 @@ class CancelRaceTest {
     @ParameterizedTest
     @MethodSource("operatorsThatGiveUp")
     @DisplayName(
-            "A3, C9, G2: a lease that arrives while an operator gives up is used, given back, or dropped and not renewed")
-    void endWhatNobodyReceives(UnaryOperator<Mono<Lease>> operator) {
+            "A3, C9, G2: a lease that arrives while an operator gives up is used, released, or dropped "
+                    + "and not renewed")
+    void endsALeaseThatNoSubscriberReceives(UnaryOperator<Mono<Lease>> operator) {
         LockRequest noticedSoon = LockRequest.of("any")
                 .leaseTime(Duration.ofSeconds(2))
                 .renewalInterval(Duration.ofMillis(200))
@@ -131,8 +132,8 @@ class CancelRaceTest {
     }
 
     @Test
-    @DisplayName("C4: cancels at any moment of work under a lock release it")
-    void releaseWhatWasWorkedUnder() {
+    @DisplayName("C4: a cancel at any moment of the work releases the lock")
+    void aCancelOfTheWorkReleasesTheLock() {
         LockClient client = LockClient.create(asynchronous(server));
         Flux.range(0, RACES / 4)
                 .flatMap(i -> client.withLock(request(i), lease -> soon()).takeUntilOther(soon()), 64)
@@ -142,8 +143,8 @@ class CancelRaceTest {
     }
 
     @Test
-    @DisplayName("C6, B5: concurrent ends of a lease have one effect, and nothing is renewed after")
-    void endOnce() {
+    @DisplayName("C6, B5: concurrent releases of a lease send one request, and no renewal follows")
+    void concurrentReleasesSendOneRequest() {
         for (int i = 0; i < RACES / 20; i++) {
             Lease lease = Objects.requireNonNull(acquire(i).block());
             long before = server.calls(LockOperation.RELEASE);
@@ -173,7 +174,7 @@ class CancelRaceTest {
         assertThat(client.lockSession.waitQueue).isNotNull();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         while (!left().isEmpty() && System.nanoTime() - deadline < 0) {
-            System.gc(); // finds what was dropped
+            System.gc(); // lets the engine detect dropped leases
             LockSupport.parkNanos(10_000_000);
         }
         assertThat(left()).isEmpty();

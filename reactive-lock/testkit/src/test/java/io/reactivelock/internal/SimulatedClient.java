@@ -12,13 +12,15 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The real engine with a client in front, in which nothing is left to chance but to one generator, so that a run can be repeated. */
+/** The real engine with all randomness drawn from one generator, so that a run can be repeated. */
 public final class SimulatedClient {
     private final DefaultLockClient client;
 
     /**
-     * @param random where all that is random comes from
-     * @param original the client in the process that this one is a clone of; null for one that was started
+     * Creates a client.
+     *
+     * @param random the source of all randomness
+     * @param original the client of the process that this process is a clone of, or null for a fresh process
      */
     public SimulatedClient(
             LockBackend backend,
@@ -31,14 +33,14 @@ public final class SimulatedClient {
         client = new DefaultLockClient(backend, options, holders, random::nextLong);
     }
 
-    /** One that has drawn, so that it has whatever state it will have. */
+    /** Returns a source that has already drawn a holder, so that all its lazy state exists. */
     private static HolderSource used(RandomGenerator random) {
         HolderSource holders = new HolderSource(random::nextBytes);
         holders.next();
         return holders;
     }
 
-    /** What a clone of the process has: all that is kept there, but the operating system draws anew. */
+    /** Copies a source as cloning a process does: all state is kept, but the operating system's randomness is new. */
     private static HolderSource copy(HolderSource original, HolderSource clone) {
         try {
             for (Field field : HolderSource.class.getDeclaredFields()) {
@@ -57,12 +59,14 @@ public final class SimulatedClient {
         return client;
     }
 
-    /** Whether the engine has noticed no end of the lease; unlike {@link Lease#isValid()} a look that changes nothing. */
+    /**
+     * Returns true until the engine has noticed the lease's end. Unlike {@link Lease#isValid()}, it has no side effect.
+     */
     public static boolean isHeld(Lease lease) {
         return ((LeaseHandle) lease).lease.held;
     }
 
-    /** What the engine still holds, in words; nothing once all acquires have ended and all leases are released. */
+    /** Describes the state that the engine still holds. It is empty once all acquires and leases have ended. */
     public List<String> left() {
         return left(client);
     }

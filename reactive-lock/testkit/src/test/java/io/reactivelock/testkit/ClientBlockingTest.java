@@ -19,7 +19,7 @@ import reactor.core.scheduler.Schedulers;
 @Tag("long")
 class ClientBlockingTest implements BlockingCanary {
     @Test
-    @DisplayName("G1: nothing of a client blocks, from its first acquire to its end")
+    @DisplayName("G1: a client never blocks, from its first acquire until it closes")
     void doesNotBlock() {
         InMemoryLockBackend server = InMemoryLockBackend.create();
         FaultyLockBackend network = FaultyLockBackend.around(server, Schedulers.parallel());

@@ -9,13 +9,13 @@ import reactor.core.scheduler.Scheduler;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * The time of one process, apart from the server's, which is the true one: its clocks run at a rate of their own, and the process can
- * be paused, or its machine suspended.
+ * The clocks and timers of one process, separate from the server's true time. The clocks run at their own rate, the
+ * process can be paused, and its machine can be suspended.
  */
 public final class ClientTime implements Scheduler {
     private static final long NOT_SUSPENDED = Long.MIN_VALUE;
 
-    private final VirtualTimeScheduler truth;
+    private final VirtualTimeScheduler trueTime;
     private final double rate;
     private final Queue<Runnable> backlog = new ArrayDeque<>();
     private boolean stopped;
@@ -23,26 +23,26 @@ public final class ClientTime implements Scheduler {
     private long suspendedNanos;
     private long wallStepNanos;
 
-    public ClientTime(VirtualTimeScheduler truth) {
-        this(truth, 1);
+    public ClientTime(VirtualTimeScheduler trueTime) {
+        this(trueTime, 1);
     }
 
-    public ClientTime(VirtualTimeScheduler truth, double rate) {
-        this.truth = truth;
+    public ClientTime(VirtualTimeScheduler trueTime, double rate) {
+        this.trueTime = trueTime;
         this.rate = rate;
     }
 
-    /** The process stands still for as long as the truth goes on, and so do its timers and all that it would read. */
+    /** Pauses the process, with its timers and pending reads, while the true time advances. */
     public void pause(Duration duration) {
         stop();
-        truth.advanceTimeBy(duration);
+        trueTime.advanceTimeBy(duration);
         resume();
     }
 
-    /** As a pause, but the monotonic clock stands still as well. */
+    /** Like a pause, but the monotonic clock also stands still. */
     public void suspend(Duration duration) {
         suspend();
-        truth.advanceTimeBy(duration);
+        trueTime.advanceTimeBy(duration);
         resume();
     }
 
@@ -50,7 +50,7 @@ public final class ClientTime implements Scheduler {
         stopped = true;
     }
 
-    /** As a stop, but the monotonic clock stands still as well. */
+    /** Like a stop, but the monotonic clock also stands still. */
     public void suspend() {
         stop();
         if (suspendedAt == NOT_SUSPENDED) {
@@ -62,7 +62,7 @@ public final class ClientTime implements Scheduler {
         return stopped;
     }
 
-    /** Somebody sets the wall clock. */
+    /** Steps the wall clock, as an operator or NTP does. */
     public void stepWall(Duration step) {
         wallStepNanos += step.toNanos();
     }
@@ -86,7 +86,7 @@ public final class ClientTime implements Scheduler {
     }
 
     private long trueNanos() {
-        return truth.now(TimeUnit.NANOSECONDS);
+        return trueTime.now(TimeUnit.NANOSECONDS);
     }
 
     private Runnable inThisProcess(Runnable task) {
@@ -105,17 +105,17 @@ public final class ClientTime implements Scheduler {
 
     @Override
     public Disposable schedule(Runnable task) {
-        return truth.schedule(inThisProcess(task));
+        return trueTime.schedule(inThisProcess(task));
     }
 
     @Override
     public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
-        return truth.schedule(inThisProcess(task), trueDelay(delay, unit), TimeUnit.NANOSECONDS);
+        return trueTime.schedule(inThisProcess(task), trueDelay(delay, unit), TimeUnit.NANOSECONDS);
     }
 
     @Override
     public Worker createWorker() {
-        Worker worker = truth.createWorker();
+        Worker worker = trueTime.createWorker();
         return new Worker() {
             @Override
             public Disposable schedule(Runnable task) {

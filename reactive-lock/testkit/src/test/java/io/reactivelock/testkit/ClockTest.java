@@ -25,19 +25,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** A client whose clocks are not the server's. */
+/** Tests a client with clocks that differ from the server's. */
 class ClockTest {
     private static final String NAME = "lock";
     private static final Duration LEASE = Duration.ofSeconds(10);
     private static final Duration STEP = Duration.ofMillis(1);
 
-    private final VirtualTimeScheduler truth = VirtualTimeScheduler.create();
-    private final InMemoryLockBackend server = InMemoryLockBackend.create(truth);
+    private final VirtualTimeScheduler trueTime = VirtualTimeScheduler.create();
+    private final InMemoryLockBackend server = InMemoryLockBackend.create(trueTime);
 
     @ParameterizedTest
     @ValueSource(doubles = {0.5, 0.6, 0.75, 0.9, 0.98, 1, 1.02, 1.25, 1.5, 2})
-    @DisplayName("B16: clocks of different rates never let two holders believe, where the margin covers the difference")
-    void coversTheRatesThatTheMarginIsFor(double rate) {
+    @DisplayName("B16: two leases are never valid at once if the margin covers the difference in clock rate")
+    void leasesNeverOverlapIfTheMarginCoversTheDrift(double rate) {
         Duration margin = marginFor(rate).plus(STEP);
         assertThat(overlap(rate, request -> request.driftMargin(margin).withoutRenewal()))
                 .isZero();
@@ -47,8 +47,8 @@ class ClockTest {
 
     @ParameterizedTest
     @ValueSource(doubles = {0.5, 0.6, 0.75, 0.9})
-    @DisplayName("B16, control: two holders believe at a time where the margin is half of what the difference takes")
-    void doesNotCoverRatesBeyondTheMargin(double rate) {
+    @DisplayName("B16, control: two leases are valid at once if the margin covers only half of the difference")
+    void leasesOverlapIfTheMarginIsTooSmall(double rate) {
         Duration margin = marginFor(rate).dividedBy(2);
         assertThat(overlap(rate, request -> request.driftMargin(margin).withoutRenewal()))
                 .isPositive();
@@ -64,9 +64,9 @@ class ClockTest {
     }
 
     @Test
-    @DisplayName("A5, B9: a grant that a paused process reads after its lease time is refused, and given back")
+    @DisplayName("A5, B9: a grant that a paused process reads after its lease time is refused and released")
     void refusesAGrantThatWasReadAfterAPause() {
-        ClientTime time = new ClientTime(truth);
+        ClientTime time = new ClientTime(trueTime);
         FaultyLockBackend network = FaultyLockBackend.around(server, time);
         LockClient client = client(network, time);
         network.next(LockOperation.TRY_ACQUIRE, LockFault.delayReply(STEP));
@@ -76,26 +76,26 @@ class ClockTest {
         time.pause(LEASE.plus(LEASE.dividedBy(2)));
 
         assertThatThrownBy(attempt::join).cause().isInstanceOf(LockBackendException.class);
-        truth.advanceTimeBy(Duration.ofSeconds(1));
+        trueTime.advanceTimeBy(Duration.ofSeconds(1));
         assertThat(server.heldBy(NAME)).isEmpty();
     }
 
     @Test
     @DisplayName("B2, B9: after a pause the lease is lost, and a late answer to a renewal revives nothing")
     void losesTheLeaseInAPause() {
-        ClientTime time = new ClientTime(truth);
+        ClientTime time = new ClientTime(trueTime);
         FaultyLockBackend network = FaultyLockBackend.around(server, time);
         Lease lease = acquire(client(network, time));
         network.always(LockOperation.RENEW, LockFault.delayReply(STEP));
         long sent = network.calls(LockOperation.RENEW);
         while (network.calls(LockOperation.RENEW) == sent) {
-            truth.advanceTimeBy(STEP);
+            trueTime.advanceTimeBy(STEP);
         }
 
         time.pause(LEASE);
 
         assertThat(lease.isValid()).isFalse();
-        truth.advanceTimeBy(LEASE);
+        trueTime.advanceTimeBy(LEASE);
         assertThat(lease.isValid()).isFalse();
         assertThat(lease.lost().toFuture())
                 .isCompletedWithValueMatching(loss -> loss.reason() == Reason.EXPIRED)
@@ -104,9 +104,9 @@ class ClockTest {
     }
 
     @Test
-    @DisplayName("B4: answers to renewals that come out of order move validity forward only, never beyond the server's")
-    void takesAnswersInAnyOrder() {
-        ClientTime time = new ClientTime(truth);
+    @DisplayName("B4: renewal replies out of order only extend validity, and never beyond the server's expiry")
+    void acceptsRenewalRepliesInAnyOrder() {
+        ClientTime time = new ClientTime(trueTime);
         FaultyLockBackend network = FaultyLockBackend.around(server, time);
         for (int seconds : new int[] {3, 1, 4, 1, 5, 2, 6, 0}) {
             network.next(LockOperation.RENEW, LockFault.delayReply(Duration.ofSeconds(seconds)));
@@ -117,10 +117,10 @@ class ClockTest {
                 .join();
         long validUntil = 0;
         for (int millis = 0; millis < 20_000; millis++) {
-            truth.advanceTimeBy(STEP);
+            trueTime.advanceTimeBy(STEP);
             assertThat(lease.isValid()).isTrue();
             assertThat(lease.remaining()).isLessThan(server.remaining(NAME));
-            long until = truth.now(TimeUnit.NANOSECONDS) + lease.remaining().toNanos();
+            long until = trueTime.now(TimeUnit.NANOSECONDS) + lease.remaining().toNanos();
             assertThat(until).isGreaterThanOrEqualTo(validUntil);
             validUntil = until;
         }
@@ -128,13 +128,13 @@ class ClockTest {
     }
 
     @Test
-    @DisplayName("B10: a suspended machine finds its lease lost before it believes")
+    @DisplayName("B10: after a suspension, the first check finds the lease lost")
     void losesTheLeaseInASuspension() {
-        ClientTime time = new ClientTime(truth);
+        ClientTime time = new ClientTime(trueTime);
         Lease lease = acquire(client(FaultyLockBackend.around(server, time), time));
         time.suspend(LEASE);
         assertThat(lease.isValid()).isFalse();
-        truth.advanceTimeBy(STEP);
+        trueTime.advanceTimeBy(STEP);
         assertThat(lease.lost().toFuture())
                 .succeedsWithin(Duration.ZERO)
                 .extracting("reason", InstanceOfAssertFactories.type(Reason.class))
@@ -142,9 +142,9 @@ class ClockTest {
     }
 
     @Test
-    @DisplayName("B10, control: without suspend detection it believes in a lock that the server gave to another")
-    void believesInALostLeaseWithoutSuspendDetection() {
-        ClientTime time = new ClientTime(truth);
+    @DisplayName("B10, control: without suspend detection, a lease looks valid after its lock was granted again")
+    void aLostLeaseLooksValidWithoutSuspendDetection() {
+        ClientTime time = new ClientTime(trueTime);
         LockClient client = LockClient.create(
                 FaultyLockBackend.around(server, time),
                 LockClientOptions.defaults().scheduler(time).withoutSuspendDetection());
@@ -166,7 +166,7 @@ class ClockTest {
         return client.acquire(request()).toFuture().join();
     }
 
-    /** A clock that runs slow sees a lease time of L pass when L divided by the rate has passed; the margin makes up for it. */
+    /** Returns the margin that a slow clock needs: it sees a lease time L pass only after L divided by its rate. */
     private static Duration marginFor(double rate) {
         return Duration.ofNanos((long) (LEASE.toNanos() * Math.max(0, 1 - rate)));
     }
@@ -178,25 +178,25 @@ class ClockTest {
         return granted != null;
     }
 
-    /** For how long the client believes that it holds the lock while another holds it, after renewals ceased to get through. */
+    /** Returns how long the lease still looks valid while another holder has the lock, after renewals begin to fail. */
     private Duration overlap(double rate, UnaryOperator<LockRequest> terms) {
         server.forget();
-        ClientTime time = new ClientTime(truth, rate);
-        FaultyLockBackend network = FaultyLockBackend.around(server, truth);
+        ClientTime time = new ClientTime(trueTime, rate);
+        FaultyLockBackend network = FaultyLockBackend.around(server, trueTime);
         LockClient client = client(network, time);
         Lease lease = client.acquire(terms.apply(request())).toFuture().join();
         if (terms.apply(request()).renewalInterval().isPresent()) {
-            truth.advanceTimeBy(LEASE.multipliedBy(3));
+            trueTime.advanceTimeBy(LEASE.multipliedBy(3));
             assertThat(lease.isValid()).isTrue();
         }
         network.always(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
         while (!take()) {
-            truth.advanceTimeBy(STEP);
+            trueTime.advanceTimeBy(STEP);
         }
-        long others = truth.now(TimeUnit.NANOSECONDS);
+        long others = trueTime.now(TimeUnit.NANOSECONDS);
         while (lease.isValid()) {
-            truth.advanceTimeBy(STEP);
+            trueTime.advanceTimeBy(STEP);
         }
-        return Duration.ofNanos(truth.now(TimeUnit.NANOSECONDS) - others);
+        return Duration.ofNanos(trueTime.now(TimeUnit.NANOSECONDS) - others);
     }
 }

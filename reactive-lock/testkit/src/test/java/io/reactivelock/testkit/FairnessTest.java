@@ -15,7 +15,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** Clients with waiters of their own, which hand the lock on among themselves, on a network with a delay. */
+/** Tests fairness between clients that each hand the lock off to their own waiters, on a network with a delay. */
 class FairnessTest {
     private static final LockRequest REQUEST = LockRequest.of("hot").waitTime(Duration.ofMinutes(1));
     private static final Duration DELAY = Duration.ofMillis(1);
@@ -24,21 +24,21 @@ class FairnessTest {
     @ParameterizedTest(name = "{0} clients with {1} waiters each")
     @CsvSource({"2, 1", "2, 50", "4, 10", "16, 1", "16, 20"})
     @DisplayName("F11: no client starves another")
-    void shareTheLock(int clients, int waiters) {
+    void noClientStarvesAnother(int clients, int waiters) {
         int[] grants = grants(clients, waiters, waiters);
         assertThat((double) min(grants) / max(grants)).isGreaterThan(0.8);
     }
 
     @ParameterizedTest(name = "one waiter beside {0}")
     @CsvSource({"10", "100"})
-    @DisplayName("F11: one that waits alone gets its turn beside a client with many")
-    void serveTheLonelyOne(int waiters) {
+    @DisplayName("F11: a client with one waiter gets its turn beside a client with many")
+    void servesAClientWithOneWaiter(int waiters) {
         int[] grants = grants(2, 1, waiters);
-        // its turns come after a tenth of the bound: 10 leases or 5 ms
+        // the other client yields after a tenth of its limit: 10 leases or 5 ms
         assertThat(grants[0]).isGreaterThan(max(grants) / 10);
     }
 
-    /** Two seconds of it. */
+    /** Returns each client's number of grants after two seconds. */
     private static int[] grants(int clients, int waitersOfTheFirst, int waitersOfTheOthers) {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         InMemoryLockBackend server = InMemoryLockBackend.create(time);

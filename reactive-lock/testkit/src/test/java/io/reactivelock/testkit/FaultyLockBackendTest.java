@@ -38,7 +38,7 @@ class FaultyLockBackendTest {
     private final AcquireCommand command = new AcquireCommand(NAME, holder, SECOND.multipliedBy(10), 0, 1);
 
     @Test
-    void passesOnWhatNothingIsScriptedFor() {
+    void forwardsCallsWithoutAScriptedFault() {
         network.next(TRY_ACQUIRE);
         network.next(TRY_ACQUIRE, LockFault.refuse(Kind.TRANSIENT));
         expectGrant();
@@ -86,7 +86,7 @@ class FaultyLockBackendTest {
     }
 
     @Test
-    void delaysTheRequestThatNoCancelStops() {
+    void aCancelDoesNotStopADelayedRequest() {
         network.next(TRY_ACQUIRE, LockFault.delayRequest(SECOND));
         Disposable cancelled = network.tryAcquire(command).subscribe();
         cancelled.dispose();
@@ -115,7 +115,7 @@ class FaultyLockBackendTest {
     }
 
     @Test
-    void sendsTwice() {
+    void duplicatesARequest() {
         network.next(TRY_ACQUIRE, LockFault.duplicate());
         expectGrant();
         assertThat(network.calls(TRY_ACQUIRE)).isEqualTo(1);
@@ -123,7 +123,7 @@ class FaultyLockBackendTest {
     }
 
     @Test
-    void sendsACopyLater() {
+    void repeatsARequestLater() {
         network.next(RELEASE, LockFault.repeatLater(SECOND));
         expectGrant();
         StepVerifier.create(network.release(NAME, holder)).expectNext(true).verifyComplete();
@@ -145,14 +145,14 @@ class FaultyLockBackendTest {
     }
 
     @Test
-    void keepsThePowersOfTheBackend() {
+    void keepsTheBackendsCapabilities() {
         LockBackend queueless = FaultyLockBackend.around(server.withoutQueue(), scheduler);
         assertThat(queueless.waitQueue()).isEmpty();
         assertThat(queueless.consistency()).isEqualTo(server.consistency());
     }
 
     @Test
-    void tellsWhenACallWasSent() {
+    void signalsWhenACallWasSent() {
         StepVerifier.create(network.whenCalled(TRY_ACQUIRE, 2))
                 .expectSubscription()
                 .then(this::expectGrant)

@@ -1,15 +1,18 @@
 package io.reactivelock.testkit;
 
-/** How the services of a {@link Simulation} protect what they write; all but the first are controls, which have to lose updates. */
+/**
+ * The ways in which the services of a {@link Simulation} protect their writes. All but the first are controls that must
+ * lose updates.
+ */
 enum Guarding {
-    /** The holder's token is advanced first, and checked under the row lock of the fence in the transaction of the write. */
+    /** The holder advances its token first, and checks it under the fence's row lock in the write's transaction. */
     FENCED,
-    /** The lock alone. */
+    /** The lock is the only protection. */
     NONE,
-    /** Advanced, and compared with a plain SELECT before the write. */
+    /** The token is advanced, and compared by a plain SELECT before the write. */
     CHECKED_FIRST,
-    /** Checked in the transaction of the write, but read before the storage knew of the token. */
+    /** The token is checked in the write's transaction, but not advanced before the read. */
     NOT_ADVANCED,
-    /** As the first, but a token that another holder has too passes. */
+    /** Like {@link #FENCED}, but an equal token of another holder also passes. */
     NOT_STRICT
 }

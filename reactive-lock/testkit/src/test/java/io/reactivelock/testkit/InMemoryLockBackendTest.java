@@ -26,8 +26,8 @@ class InMemoryLockBackendTest {
     private final Holder holder = newHolder();
 
     @Test
-    @DisplayName("D5: the server's clock keeps tokens rising when all is lost")
-    void keepsTokensRisingWhenAllIsLost() {
+    @DisplayName("D5: the server's clock keeps tokens rising after a loss of all data")
+    void keepsTokensRisingAfterDataLoss() {
         long before = grant(holder);
         scheduler.advanceTimeBy(Duration.ofNanos(2_000));
         server.forget();
@@ -36,15 +36,15 @@ class InMemoryLockBackendTest {
     }
 
     @Test
-    @DisplayName("D3: without any time in between, a token comes again when all is lost")
-    void givesATokenAgainWhenAllIsLostAtOnce() {
+    @DisplayName("D3: a token repeats if all data is lost and no time has passed")
+    void repeatsATokenAfterDataLossAtTheSameInstant() {
         long before = grant(holder);
         server.forget();
         assertThat(grant(newHolder())).isEqualTo(before);
     }
 
     @Test
-    void showsItsState() {
+    void exposesHolderTokenAndWaiters() {
         assertThat(server.heldBy(NAME)).isEmpty();
         assertThat(server.remaining(NAME)).isZero();
         long token = grant(holder);
@@ -66,7 +66,7 @@ class InMemoryLockBackendTest {
     }
 
     @Test
-    void givesTheLockToAThief() {
+    void stealGivesTheLockToAnotherHolder() {
         long token = grant(holder);
         assertThat(server.steal(NAME)).isGreaterThan(token);
         assertThat(server.release(NAME, holder).block()).isFalse();
@@ -75,7 +75,7 @@ class InMemoryLockBackendTest {
 
     @Test
     @DisplayName("An unsynchronised counter under the lock of many threads loses nothing, and the tokens rise")
-    void excludes() {
+    void excludesConcurrentThreadsWithRisingTokens() {
         InMemoryLockBackend real = InMemoryLockBackend.create();
         int[] counter = new int[1];
         List<Long> tokens = new ArrayList<>();
@@ -99,8 +99,8 @@ class InMemoryLockBackendTest {
         assertThat(tokens).hasSize(2_000).isSorted().doesNotHaveDuplicates();
     }
 
-    private long grant(Holder who) {
-        Granted granted = server.tryAcquire(new AcquireCommand(NAME, who, LEASE, 0, 1))
+    private long grant(Holder owner) {
+        Granted granted = server.tryAcquire(new AcquireCommand(NAME, owner, LEASE, 0, 1))
                 .ofType(Granted.class)
                 .block();
         return Objects.requireNonNull(granted).token();

@@ -13,25 +13,25 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-/** The canaries of what is looked for after every test class. */
+/** Canaries for the leak checks that run after every test class. */
 class LeftoversExtensionTest {
     private static final Duration SHORT = Duration.ofMillis(10);
 
     @Test
-    @DisplayName("G7, canary: a buffer that nobody released is found once")
-    void findsBuffers() throws InterruptedException {
+    @DisplayName("G7, canary: a leaked buffer is reported once")
+    void reportsALeakedBufferOnce() throws InterruptedException {
         ByteBufAllocator.DEFAULT.buffer();
         List<String> found = new ArrayList<>();
         while (found.isEmpty()) {
-            found.addAll(LeftoversExtension.find(SHORT)); // until the collector has met it
+            found.addAll(LeftoversExtension.find(SHORT)); // until the garbage collector has found the buffer
         }
         assertThat(found).singleElement().asString().contains("was not released");
         assertThat(LeftoversExtension.find(SHORT)).isEmpty();
     }
 
     @Test
-    @DisplayName("G7: a request that r2dbc-postgresql lost is its own")
-    void leavesRequestsToTheirDriver() throws InterruptedException {
+    @DisplayName("G7: a request buffer that r2dbc-postgresql leaks is not reported")
+    void ignoresARequestThatTheDriverLeaks() throws InterruptedException {
         WeakReference<Object> request = new WeakReference<>(
                 Mono.from(Terminate.INSTANCE.encode(ByteBufAllocator.DEFAULT)).block());
         List<String> found = new ArrayList<>();
@@ -43,8 +43,8 @@ class LeftoversExtensionTest {
     }
 
     @Test
-    @DisplayName("G7, canary: a thread that goes on is found once, and one that ends in time is not")
-    void findsThreads() throws InterruptedException {
+    @DisplayName("G7, canary: a thread that keeps running is reported once, and a thread that ends in time is not")
+    void reportsOnlyAThreadThatKeepsRunning() throws InterruptedException {
         CountDownLatch end = new CountDownLatch(1);
         start("reactive-lock-canary", end);
         assertThat(LeftoversExtension.find(SHORT)).containsExactly("thread reactive-lock-canary");

@@ -9,7 +9,9 @@ import java.util.random.RandomGenerator;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 
-/** The way of one service to a {@link SimulatedStore}: requests and replies take their time, and connections break at any moment. */
+/**
+ * One service's connection to a {@link SimulatedStore}. Requests and replies take time, and it can break at any moment.
+ */
 final class SimulatedConnection {
     private static final int SERVER_NOTICES_MILLIS = 300;
 
@@ -17,7 +19,7 @@ final class SimulatedConnection {
     private final ClientTime time;
     private final RandomGenerator random;
 
-    /** One of so many calls ends in a broken connection. */
+    /** One in this many calls ends in a broken connection. */
     private int breaksOneIn = Integer.MAX_VALUE;
 
     SimulatedConnection(SimulatedStore store, ClientTime time, RandomGenerator random) {
@@ -35,7 +37,7 @@ final class SimulatedConnection {
         }
     }
 
-    /** One step of the server: answers by exactly one of the two, at once or later. */
+    /** One step on the server. It calls exactly one of the two callbacks, at once or later. */
     @FunctionalInterface
     private interface Step<T> {
         void run(Consumer<T> reply, Consumer<RuntimeException> refuse);
@@ -65,7 +67,7 @@ final class SimulatedConnection {
         });
     }
 
-    /** Work in a transaction, and its commit; whatever goes wrong, the server hears of it some time. */
+    /** Runs the work in a transaction and commits. After a failure or a cancel, the server ends it with some delay. */
     Mono<Void> inTransaction(String resource, Function<Transaction, Mono<Void>> work) {
         return Mono.usingWhen(
                 Mono.fromSupplier(() -> store.begin(resource)),
@@ -77,7 +79,7 @@ final class SimulatedConnection {
 
     private Mono<Void> leave(Transaction open) {
         return Mono.fromRunnable(
-                () -> store.truth.schedule(open::end, random.nextInt(SERVER_NOTICES_MILLIS), TimeUnit.MILLISECONDS));
+                () -> store.trueTime.schedule(open::end, random.nextInt(SERVER_NOTICES_MILLIS), TimeUnit.MILLISECONDS));
     }
 
     Mono<Void> check(Transaction open, FencingToken token) {
@@ -104,7 +106,7 @@ final class SimulatedConnection {
         return Mono.create(sink -> {
             boolean breaks = random.nextInt(breaksOneIn) == 0;
             boolean arrives = !breaks || random.nextBoolean();
-            store.truth.schedule(
+            store.trueTime.schedule(
                     () -> {
                         if (arrives) {
                             step.run(
@@ -123,7 +125,7 @@ final class SimulatedConnection {
         time.schedule(breaks ? () -> sink.error(new BrokenOff()) : answer, travelMicros(), TimeUnit.MICROSECONDS);
     }
 
-    /** Mostly fast, now and then slow. */
+    /** Returns a latency that is mostly short and sometimes long. */
     private long travelMicros() {
         return random.nextInt(10) == 0 ? random.nextInt(60_000) : random.nextInt(1_000);
     }

@@ -5,13 +5,13 @@ import java.util.concurrent.TimeUnit;
 import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 
-/** The clock of the server with the locks: the true time, and what somebody has set it off by. Only read. */
+/** The lock server's clock: the true time plus the steps so far. It schedules nothing. */
 final class SimulatedServerClock implements Scheduler {
-    private final Scheduler truth;
+    private final Scheduler trueTime;
     private long offsetNanos;
 
-    SimulatedServerClock(Scheduler truth) {
-        this.truth = truth;
+    SimulatedServerClock(Scheduler trueTime) {
+        this.trueTime = trueTime;
     }
 
     void step(Duration step) {
@@ -20,7 +20,7 @@ final class SimulatedServerClock implements Scheduler {
 
     @Override
     public long now(TimeUnit unit) {
-        return unit.convert(truth.now(TimeUnit.NANOSECONDS) + offsetNanos, TimeUnit.NANOSECONDS);
+        return unit.convert(trueTime.now(TimeUnit.NANOSECONDS) + offsetNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -21,9 +21,11 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** One process of a {@link Simulation}: its time, its networks, its client, and what it does under a lock. */
+/**
+ * One process of a {@link Simulation}, with its clocks, connections and client, and the work that it does under a lock.
+ */
 final class SimulatedService {
-    /** A storage that knows higher tokens tells them; then the lock is acquired again, above. // D4 */
+    /** The limit of acquires per update. If the storage reports a higher token, the service acquires above it. (D4) */
     private static final int GRANTS = 3;
 
     final String id;
@@ -36,7 +38,9 @@ final class SimulatedService {
     private final Simulation simulation;
 
     /**
-     * @param original the process that this one is a clone of, as a restored snapshot is; null for one that was started
+     * Creates a service.
+     *
+     * @param original the process that this process is a clone of (a restored snapshot), or null for a fresh one
      */
     SimulatedService(String id, ClientTime time, Simulation simulation, @Nullable SimulatedService original) {
         this.id = id;
@@ -49,19 +53,19 @@ final class SimulatedService {
                 LockClientOptions.defaults()
                         .scheduler(time)
                         .deliveryScheduler(busyPool())
-                        .observer(careless())
+                        .observer(throwingObserver())
                         .backOff(Duration.ofMillis(5), Duration.ofMillis(100))
                         .disposeTimeout(Duration.ofSeconds(5)),
                 simulation.random,
                 original == null ? null : original.client);
     }
 
-    /** A pool that others keep busy: what is delivered there may come late. */
+    /** Returns a busy pool that sometimes delivers late. */
     private Scheduler busyPool() {
         return Schedulers.fromExecutor(task -> time.schedule(task, simulation.delayInPool(), TimeUnit.MILLISECONDS));
     }
 
-    private LockObserver careless() {
+    private LockObserver throwingObserver() {
         return new LockObserver() {
             @Override
             public void acquireGranted(Acquire acquire, Lease lease, GrantPath path) {
@@ -86,33 +90,33 @@ final class SimulatedService {
         };
     }
 
-    /** Acquires and keeps the lease until somebody releases it. */
+    /** Acquires a lease and keeps it until a later step releases it. */
     Mono<Lease> acquire(LockRequest request) {
-        return client.client().acquire(request).doOnNext(this::got);
+        return client.client().acquire(request).doOnNext(this::onLease);
     }
 
     Mono<Lease> tryAcquire(LockRequest request) {
-        return client.client().tryAcquire(request).doOnNext(this::got);
+        return client.client().tryAcquire(request).doOnNext(this::onLease);
     }
 
-    private void got(Lease lease) {
+    private void onLease(Lease lease) {
         leases.add(lease);
         simulation.granted(this, lease);
         simulation.maybeFail();
     }
 
-    /** Updates under the lock, which end as soon as the lease is lost. */
+    /** Runs updates under the lock, and stops as soon as the lease is lost. */
     Mono<Void> update(LockRequest request) {
         return withFloor(
                 request,
                 GRANTS,
                 above -> client.client().withLock(above, lease -> {
-                    got(lease);
+                    onLease(lease);
                     return updates(lease);
                 }));
     }
 
-    /** Updates that go on whatever becomes of the lease. */
+    /** Runs updates that continue even after the lease is lost. */
     Mono<Void> updateRegardless(LockRequest request) {
         return withFloor(
                 request,
@@ -154,7 +158,7 @@ final class SimulatedService {
                 .then();
     }
 
-    /** One read-modify-write; it may think for longer than the lease lasts. */
+    /** Runs one read-modify-write. Its think time may outlast the lease. */
     private Mono<Void> update(Lease lease) {
         String resource = lease.name();
         FencingToken token = lease.token();

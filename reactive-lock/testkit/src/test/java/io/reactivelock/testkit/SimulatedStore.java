@@ -16,34 +16,34 @@ import org.jspecify.annotations.Nullable;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * A model of the storage with the guard, as docs/fencing.md describes it: one fence row a resource, whose lock a transaction keeps to its
- * end; commits that count up a sequence and log what they saw. It decides at once what reaches it; the way there and back is
- * {@link SimulatedConnection}'s.
+ * A model of the guarded storage in docs/fencing.md. Each resource has one fence row, which a transaction locks until
+ * it ends. Each commit takes the next sequence number and logs the number that it read. The store handles a request at
+ * once; {@link SimulatedConnection} adds the latency.
  */
 final class SimulatedStore {
-    /** For how long a transaction may say nothing, and how long one waits for a row lock. */
+    /** The limit for an idle transaction, and for the wait for a row lock. */
     private static final Duration LOCK_TIMEOUT = Duration.ofMillis(500);
 
-    final VirtualTimeScheduler truth;
+    final VirtualTimeScheduler trueTime;
     private final Guarding guarding;
     private final Map<String, Row> rows = new HashMap<>();
 
-    SimulatedStore(VirtualTimeScheduler truth, Guarding guarding) {
-        this.truth = truth;
+    SimulatedStore(VirtualTimeScheduler trueTime, Guarding guarding) {
+        this.trueTime = trueTime;
         this.guarding = guarding;
     }
 
     /**
      * One accepted update.
      *
-     * @param sequence its place
-     * @param previous the place of the one that its writer had read
-     * @param token the writer's
-     * @param operation names the update
+     * @param sequence its position in the log
+     * @param previous the position of the update that its writer had read
+     * @param token the writer's token
+     * @param operation the update's id
      */
     record Commit(long sequence, long previous, FencingToken token, long operation) {}
 
-    /** What waits for a row lock. */
+    /** A transaction that waits for a row lock. */
     private record Waiter(Transaction transaction, Runnable locked) {}
 
     private static final class Row {
@@ -57,7 +57,7 @@ final class SimulatedStore {
         Transaction locked;
     }
 
-    /** The server refused: the token is lower than the highest, or not the highest holder's. */
+    /** The server refused a token that is below the fence, or equal to it but from another holder. */
     static final class Stale extends RuntimeException {
         private static final long serialVersionUID = 1L;
         final long highest;
@@ -77,24 +77,24 @@ final class SimulatedStore {
         }
     }
 
-    /** The server's side of one transaction. Ended by its commit, its rollback, or a silence that is too long. */
+    /** The server's side of one transaction. It ends with a commit, a rollback or the idle timeout. */
     final class Transaction {
         private final Row row;
         private @Nullable FencingToken raised;
         private @Nullable Commit write;
         private boolean ended;
-        private int heard;
+        private int activity;
 
         private Transaction(Row row) {
             this.row = row;
-            hear();
+            resetIdleTimeout();
         }
 
-        /** Idle transactions are ended. // E13 */
-        private void hear() {
-            int now = ++heard;
+        /** Restarts the idle timeout. (E13) */
+        private void resetIdleTimeout() {
+            int now = ++activity;
             onTimeout(() -> {
-                if (heard == now) {
+                if (activity == now) {
                     end();
                 }
             });
@@ -104,12 +104,12 @@ final class SimulatedStore {
             if (ended) {
                 refuse.accept(new Aborted("the transaction was ended by the server"));
             } else {
-                hear();
+                resetIdleTimeout();
             }
             return ended;
         }
 
-        /** Locks the fence row, until the end of the transaction, and compares. */
+        /** Locks the fence row until the transaction ends, and compares the token with it. */
         void check(FencingToken token, Runnable passed, Consumer<RuntimeException> refuse) {
             if (isEnded(refuse)) {
                 return;
@@ -139,7 +139,7 @@ final class SimulatedStore {
             }
         }
 
-        /** What is committed now. */
+        /** Reads the sequence number of the latest commit. */
         void read(Consumer<Long> sequence, Consumer<RuntimeException> refuse) {
             if (!isEnded(refuse)) {
                 sequence.accept((long) row.log.size());
@@ -170,10 +170,10 @@ final class SimulatedStore {
             done.run();
         }
 
-        /** Ends the transaction, if it has not ended; what was not committed leaves no trace. */
+        /** Ends the transaction and discards its uncommitted changes. */
         void end() {
             ended = true;
-            heard++;
+            activity++;
             row.waiting.removeIf(waiter -> waiter.transaction == this);
             if (row.locked == this) {
                 row.locked = null;
@@ -187,14 +187,14 @@ final class SimulatedStore {
     }
 
     private void onTimeout(Runnable then) {
-        truth.schedule(then, LOCK_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+        trueTime.schedule(then, LOCK_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     Transaction begin(String resource) {
         return new Transaction(row(resource));
     }
 
-    /** Whether a plain look, with no lock, finds the token good. */
+    /** Returns true if a plain read, without the row lock, accepts the token. */
     boolean looksGood(String resource, FencingToken token) {
         FencingToken fence = row(resource).fence;
         return fence == null || !isRefused(token, fence);
@@ -215,7 +215,7 @@ final class SimulatedStore {
                         && guarding != Guarding.NOT_STRICT);
     }
 
-    /** Judges what was accepted; in words what is wrong with it. // E1, E3, D1, D3 */
+    /** Returns a description of each violation in the accepted updates. (E1, E3, D1, D3) */
     Set<String> judge(Set<Long> acknowledged, Set<Long> refused) {
         Set<String> wrong = new HashSet<>();
         Set<Long> accepted = new HashSet<>();
@@ -239,10 +239,10 @@ final class SimulatedStore {
         });
         acknowledged.stream()
                 .filter(operation -> !accepted.contains(operation))
-                .forEach(operation -> wrong.add("acknowledged, and not there: operation " + operation));
+                .forEach(operation -> wrong.add("acknowledged but not stored: operation " + operation));
         refused.stream()
                 .filter(accepted::contains)
-                .forEach(operation -> wrong.add("refused, and there: operation " + operation));
+                .forEach(operation -> wrong.add("refused but stored: operation " + operation));
         return wrong;
     }
 }

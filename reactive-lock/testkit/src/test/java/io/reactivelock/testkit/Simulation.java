@@ -26,28 +26,32 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
- * Services that take, hold, release, cancel and write at random, on networks that lose, delay, repeat and reorder at random, while they
- * and their clocks, and the server and its data, suffer what {@link Weather} allows. One seed is one history. What they believe is
- * compared with what may be after each millisecond, and what they wrote at the end.
+ * Simulates services that acquire, hold, release, cancel and write at random. Their networks lose, delay, repeat and
+ * reorder messages, and {@link FaultMix} selects the faults of processes, clocks and server. One seed gives one
+ * history. The simulation checks the valid leases after each millisecond, and the stored writes at the end.
  */
 final class Simulation {
     private static final int STEPS = 50;
     private static final Duration SETTLING = Duration.ofSeconds(4);
     private static final List<String> NAMES = List.of("a", "b");
 
-    /** What a history has to endure. */
-    enum Weather {
-        /** Networks and pauses; then no two may believe to hold one lock. */
+    /** The faults that a history includes. */
+    enum FaultMix {
+        /** Network faults and pauses. No two leases of a lock may be valid at once. */
         CALM,
-        /** Clocks too, and a server that loses its data; then the storage has to see to it that no update is lost. */
+        /** Also clock faults and data loss on the server. The storage must still prevent lost updates. */
         ROUGH,
-        /** Commands wait behind other traffic for longer than leases last, but for renewals; then no lease is lost. */
+        /**
+         * All commands except renewals wait behind other traffic, for longer than a lease lasts. No lease may be lost.
+         */
         TRAFFIC,
-        /** The same on one connection: renewals wait, too. */
+        /** Like {@link #TRAFFIC}, but on one connection, so renewals also wait. */
         ONE_CONNECTION,
-        /** As calm, but the servers end sessions, each with all leases of a service, which hears of that; then no two may believe either. */
+        /**
+         * Like {@link #CALM}, but the server also ends sessions and signals their lost leases. Leases must not overlap.
+         */
         SESSIONS,
-        /** The same, and nobody hears of it before the next renewal. */
+        /** Like {@link #SESSIONS}, but a service learns of the loss only at its next renewal. */
         SILENT_SESSIONS
     }
 
@@ -65,9 +69,9 @@ final class Simulation {
     int errors;
     int overlaps;
     int losses;
-    private final VirtualTimeScheduler truth = VirtualTimeScheduler.create();
-    private final SimulatedServerClock serverClock = new SimulatedServerClock(truth);
-    private final Weather weather;
+    private final VirtualTimeScheduler trueTime = VirtualTimeScheduler.create();
+    private final SimulatedServerClock serverClock = new SimulatedServerClock(trueTime);
+    private final FaultMix faultMix;
     private final List<SimulatedService> services = new ArrayList<>();
     private final Map<String, Long> lastToken = new HashMap<>();
     private final Set<Long> acknowledged = new HashSet<>();
@@ -75,16 +79,16 @@ final class Simulation {
     private long operations;
     private boolean settling;
 
-    /** What the server keeps, it keeps for longer by as much. // B13 */
+    /** The sum of the server clock's backward steps. Each of them prolongs the stored leases. (B13) */
     private Duration setBack = Duration.ZERO;
 
-    Simulation(long seed, Weather weather, Guarding guarding, boolean told) {
+    Simulation(long seed, FaultMix faultMix, Guarding guarding, boolean withTimeline) {
         this.random = new SplittableRandom(seed);
-        this.weather = weather;
+        this.faultMix = faultMix;
         this.guarding = guarding;
-        timeline = new Timeline(told, truth);
+        timeline = new Timeline(withTimeline, trueTime);
         server = InMemoryLockBackend.create(serverClock);
-        store = new SimulatedStore(truth, guarding);
+        store = new SimulatedStore(trueTime, guarding);
         services.add(service("north", null));
         SimulatedService south = service("south", null);
         services.add(south);
@@ -94,15 +98,15 @@ final class Simulation {
     private SimulatedService service(String id, @Nullable SimulatedService original) {
         double rate = rate();
         timeline.add(id, () -> "starts, with clocks that run at " + rate);
-        return new SimulatedService(id, new ClientTime(truth, rate), this, original);
+        return new SimulatedService(id, new ClientTime(trueTime, rate), this, original);
     }
 
-    /** For how long a task waits in a pool that others keep busy. */
+    /** Returns how long a task waits in a busy pool. */
     int delayInPool() {
         return !settling && random.nextInt(4) == 0 ? random.nextInt(200) : 0;
     }
 
-    /** A class of the application is missing, or its stack is too deep: what no operator catches. */
+    /** Sometimes throws an Error that no operator catches, as user code does if a class is missing. */
     void maybeFail() {
         if (!settling && random.nextInt(25) == 0) {
             errors++;
@@ -110,19 +114,19 @@ final class Simulation {
         }
     }
 
-    /** Within what the drift margin allows, 2 %, or far beyond. // B16 */
+    /** Returns a clock rate within the 2 % that the drift margin allows, or far beyond it. (B16) */
     private double rate() {
-        double wide = weather == Weather.ROUGH ? 0.5 : 0.015;
+        double wide = faultMix == FaultMix.ROUGH ? 0.5 : 0.015;
         return random.nextInt(3) == 0 ? 1 - wide + 2 * wide * random.nextDouble() : 1;
     }
 
-    /** Runs one history to its end, in which all is healed, everyone writes once more, and all is released. */
+    /** Runs one history. At its end, all faults heal, each service writes once more, and all leases are released. */
     Simulation run() {
         for (int step = 0; step < STEPS; step++) {
             act(pick(services).orElseThrow());
             for (int millis = random.nextInt(40); millis >= 0; millis--) {
-                truth.advanceTimeBy(Duration.ofMillis(1));
-                checkBelief();
+                trueTime.advanceTimeBy(Duration.ofMillis(1));
+                checkValidLeases();
             }
         }
         settle();
@@ -137,7 +141,7 @@ final class Simulation {
         }
         switch (random.nextInt(20)) {
             case 0, 1, 2, 3, 4 -> start(service, "updates", service.update(request()));
-            case 5, 6, 7 -> start(service, "updates, come what may,", service.updateRegardless(request()));
+            case 5, 6, 7 -> start(service, "updates despite any loss", service.updateRegardless(request()));
             case 8, 9 -> start(service, "acquires", service.acquire(request()));
             case 10 -> start(service, "tries", service.tryAcquire(request()));
             case 11, 12 -> pick(service.leases).ifPresent(lease -> release(service, lease));
@@ -150,16 +154,16 @@ final class Simulation {
                 LockOperation operation = pick(List.of(LockOperation.values())).orElseThrow();
                 LockFault[] fault = faults();
                 service.network.next(operation, fault);
-                harm(service.id, "has " + fault.length + " faults before it for its next " + operation);
+                recordFault(service.id, "has " + fault.length + " faults before it for its next " + operation);
             }
             default -> disturb(service);
         }
     }
 
-    private void start(SimulatedService service, String what, Mono<?> chain) {
-        timeline.add(service.id, () -> what);
+    private void start(SimulatedService service, String event, Mono<?> chain) {
+        timeline.add(service.id, () -> event);
         service.running.add(chain.subscribe(
-                value -> {}, e -> timeline.add(service.id, () -> what + " ends in " + e.getMessage()), () -> {}));
+                value -> {}, e -> timeline.add(service.id, () -> event + " ends in " + e.getMessage()), () -> {}));
     }
 
     private void release(SimulatedService service, Lease lease) {
@@ -176,18 +180,18 @@ final class Simulation {
     }
 
     private boolean isBusy() {
-        return weather == Weather.TRAFFIC || weather == Weather.ONE_CONNECTION;
+        return faultMix == FaultMix.TRAFFIC || faultMix == FaultMix.ONE_CONNECTION;
     }
 
-    /** Somebody else's commands take their time on the connection. // B8 */
+    /** Delays the service's commands behind other traffic on its connection. (B8) */
     private void holdUp(SimulatedService service) {
         LockFault traffic = LockFault.delayRequest(Duration.ofMillis(random.nextInt(600)));
         for (LockOperation operation : LockOperation.values()) {
-            if (operation != LockOperation.RENEW || weather == Weather.ONE_CONNECTION) {
+            if (operation != LockOperation.RENEW || faultMix == FaultMix.ONE_CONNECTION) {
                 service.network.always(operation, traffic);
             }
         }
-        harm(service.id, "has other traffic before its commands");
+        recordFault(service.id, "has other traffic before its commands");
     }
 
     private void disturb(SimulatedService service) {
@@ -199,27 +203,27 @@ final class Simulation {
             endSession(service);
             return;
         }
-        switch (random.nextInt(weather == Weather.ROUGH ? 14 : 7)) {
+        switch (random.nextInt(faultMix == FaultMix.ROUGH ? 14 : 7)) {
             case 0, 1 -> {
                 service.time.stop();
-                harm(service.id, "is paused");
+                recordFault(service.id, "is paused");
             }
             case 2 -> {
                 service.time.resume();
-                timeline.add(service.id, () -> "goes on");
+                timeline.add(service.id, () -> "resumes");
             }
             case 3 -> {
                 service.network.delaySignals(Duration.ofMillis(random.nextInt(300)));
-                harm(service.id, "hears signals late");
+                recordFault(service.id, "gets signals late");
             }
             case 4 -> {
                 service.network.loseSignals();
-                harm(service.id, "hears no signals");
+                recordFault(service.id, "gets no signals");
             }
             case 5 -> {
                 service.network.breakSignals();
                 service.store.breakOneIn(2 + random.nextInt(8));
-                harm(service.id, "loses connections");
+                recordFault(service.id, "loses connections");
             }
             case 6 -> {
                 heal(service);
@@ -227,37 +231,37 @@ final class Simulation {
             }
             case 7 -> {
                 service.time.suspend();
-                harm(service.id, "is suspended");
+                recordFault(service.id, "is suspended");
             }
             case 8, 9 -> {
                 Duration step = Duration.ofMillis(random.nextInt(4_000) - 2_000L);
                 service.time.stepWall(step);
-                harm(service.id, "has its wall clock set by " + step);
+                recordFault(service.id, "has its wall clock set by " + step);
             }
             case 10, 11 -> {
                 Duration step = Duration.ofMillis(random.nextInt(4_000) - 2_000L);
                 serverClock.step(step);
                 setBack = setBack.plus(step.isNegative() ? step.negated() : Duration.ZERO);
-                harm("server", "has its clock set by " + step);
+                recordFault("server", "has its clock set by " + step);
             }
             case 12 -> {
                 String name = pick(NAMES).orElseThrow();
                 server.expire(name);
-                harm("server", "evicts " + name);
+                recordFault("server", "evicts " + name);
             }
             default -> {
                 server.forget();
                 services.forEach(each -> each.network.breakSignals());
-                harm("server", "restarts without its data");
+                recordFault("server", "restarts without its data");
             }
         }
     }
 
     private boolean hasSessions() {
-        return weather == Weather.SESSIONS || weather == Weather.SILENT_SESSIONS;
+        return faultMix == FaultMix.SESSIONS || faultMix == FaultMix.SILENT_SESSIONS;
     }
 
-    /** All that a service holds ends at once; whoever waits has it in the same step. // B7 */
+    /** Ends all leases of a service at once. Waiters get the locks in the same step. (B7) */
     private void endSession(SimulatedService service) {
         List<String> held = NAMES.stream()
                 .filter(name -> service.leases.stream()
@@ -265,13 +269,13 @@ final class Simulation {
                                 .filter(lease.token().holder()::equals)
                                 .isPresent()))
                 .toList();
-        harm(service.id, "loses its session, and with it " + held);
+        recordFault(service.id, "loses its session, and with it " + held);
         held.forEach(server::endLease);
     }
 
-    /** What the services see of the server. */
+    /** Returns the backend that the services use. */
     LockBackend server() {
-        return weather != Weather.SILENT_SESSIONS
+        return faultMix != FaultMix.SILENT_SESSIONS
                 ? server
                 : new DelegatingLockBackend(server) {
                     @Override
@@ -281,9 +285,9 @@ final class Simulation {
                 };
     }
 
-    private void harm(String whom, String what) {
+    private void recordFault(String target, String event) {
         faults++;
-        timeline.add(whom, () -> what);
+        timeline.add(target, () -> event);
     }
 
     private static void heal(SimulatedService service) {
@@ -293,7 +297,7 @@ final class Simulation {
     }
 
     private LockRequest request() {
-        // mostly the same lease time: only then is a lock handed on inside a client
+        // mostly the same lease time, because a local hand-off needs equal lease times
         Duration leaseTime = Duration.ofMillis(random.nextInt(4) == 0 ? 50 + random.nextInt(250) : 150);
         LockRequest request = LockRequest.of(pick(NAMES).orElseThrow())
                 .leaseTime(leaseTime)
@@ -340,12 +344,12 @@ final class Simulation {
             return; // delivered too late to be of use
         }
         Long before = lastToken.put(lease.name(), token);
-        if (weather == Weather.CALM && before != null && before >= token) {
+        if (faultMix == FaultMix.CALM && before != null && before >= token) {
             violations.add("D1: token " + token + " after " + before);
         }
     }
 
-    /** A client's end loses what it still holds, too. */
+    /** Records a lost lease. Leases that end because their client closes do not count. */
     void lost(SimulatedService service, Lease lease, LeaseLoss loss) {
         timeline.add(service.id, () -> "loses " + text(lease) + ": " + loss.reason());
         losses += loss.reason() == LeaseLoss.Reason.DISPOSED ? 0 : 1;
@@ -374,26 +378,26 @@ final class Simulation {
         return lease.name() + " with token " + lease.token().value();
     }
 
-    /** No process that runs believes more than the server knows. A process that stands still believes nothing. // B1, B7 */
-    private void checkBelief() {
+    /** Checks that no running process has a lease that outlasts the server's. Paused processes are exempt. (B1, B7) */
+    private void checkValidLeases() {
         services.forEach(service -> service.leases.removeIf(lease -> !SimulatedClient.isHeld(lease)));
         for (String name : NAMES) {
-            List<Lease> believed = services.stream()
+            List<Lease> valid = services.stream()
                     .filter(service -> !service.time.isStopped())
                     .flatMap(service -> service.leases.stream())
                     .filter(lease -> lease.name().equals(name))
                     .toList();
-            overlaps += believed.size() > 1 ? 1 : 0;
-            if (weather == Weather.ROUGH) {
+            overlaps += valid.size() > 1 ? 1 : 0;
+            if (faultMix == FaultMix.ROUGH) {
                 continue;
             }
-            if (believed.size() > 1) {
-                violations.add("B1: " + believed.size() + " hold " + name + " at a time");
+            if (valid.size() > 1) {
+                violations.add("B1: " + valid.size() + " hold " + name + " at a time");
             }
             Duration kept = server.remaining(name);
-            for (Lease lease : believed) {
+            for (Lease lease : valid) {
                 if (lease.remaining().compareTo(kept) >= 0) {
-                    violations.add("B1: " + text(lease) + " is believed in for longer than the server keeps it");
+                    violations.add("B1: " + text(lease) + " is valid for longer than the server keeps it");
                 }
             }
         }
@@ -401,11 +405,11 @@ final class Simulation {
 
     private void settle() {
         settling = true;
-        timeline.add("all", () -> "is healed, and nobody wants anything more");
+        timeline.add("all", () -> "is healed, and all work stops");
         services.forEach(Simulation::heal);
         services.forEach(service -> service.running.forEach(Disposable::dispose));
         services.forEach(service -> service.leases.forEach(lease -> release(service, lease)));
-        truth.advanceTimeBy(SETTLING.plus(setBack));
+        trueTime.advanceTimeBy(SETTLING.plus(setBack));
         expectNothingLeft("A1, A3, B5");
         for (SimulatedService service : services) {
             int before = acknowledged.size();
@@ -415,14 +419,14 @@ final class Simulation {
                         "updates at last",
                         service.update(LockRequest.of(name).waitTime(SETTLING).leaseTime(Duration.ofSeconds(1))));
             }
-            truth.advanceTimeBy(SETTLING);
+            trueTime.advanceTimeBy(SETTLING);
             if (acknowledged.size() < before + NAMES.size()) {
                 violations.add("D4: " + service.id + " cannot write though all is well");
             }
         }
         expectNothingLeft("C4");
         services.forEach(service -> service.client.client().close().subscribe());
-        truth.advanceTimeBy(Duration.ofSeconds(6));
+        trueTime.advanceTimeBy(Duration.ofSeconds(6));
         if (server.listeners() > 0) {
             violations.add("G7: " + server.listeners() + " still listen");
         }
@@ -431,11 +435,14 @@ final class Simulation {
         }
     }
 
-    /** Nothing is held or about to be renewed. A waiter can be left in the server's queue by a request that was repeated after it left. */
+    /**
+     * Checks that no lock is held and no renewal is pending. A repeated request may leave a waiter in the server's
+     * queue.
+     */
     private void expectNothingLeft(String rules) {
         for (String name : NAMES) {
             if (server.heldBy(name).isPresent()) {
-                violations.add(rules + ": " + name + " is held by nobody who knows");
+                violations.add(rules + ": " + name + " is held, but no service has its lease");
             }
         }
         services.forEach(service -> service.client

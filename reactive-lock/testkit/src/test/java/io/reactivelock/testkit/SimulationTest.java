@@ -2,7 +2,7 @@ package io.reactivelock.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.testkit.Simulation.Weather;
+import io.reactivelock.testkit.Simulation.FaultMix;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -17,32 +17,33 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
 /**
- * Histories that differ in their seed. More of them with {@code -Dreactivelock.seeds=1000000}; one of them, with its timeline, with
- * {@code -Dreactivelock.seed=4711}. Every zero stands next to a control that must not be zero.
+ * Runs one history per seed. {@code -Dreactivelock.seeds=1000000} runs more of them, and
+ * {@code -Dreactivelock.seed=4711} runs one and prints its timeline. Each count that must be zero has a control that
+ * must not be.
  */
 @Tag("long")
 class SimulationTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 1_000);
     private static final long CONTROL_SEEDS = 1_000;
     private static final long TRAFFIC_SEEDS = 200;
-    /** One of them breaks in about one history of 300; the search ends with the first. */
+    /** One control fails in only about one history of 300. The search stops at the first failure. */
     private static final long SEEDS_OF_A_RARE_CONTROL = 20_000;
 
-    private static Simulation run(long seed, Guarding guarding, boolean told) {
-        return new Simulation(seed, seed % 2 == 0 ? Weather.CALM : Weather.ROUGH, guarding, told).run();
+    private static Simulation run(long seed, Guarding guarding, boolean withTimeline) {
+        return new Simulation(seed, seed % 2 == 0 ? FaultMix.CALM : FaultMix.ROUGH, guarding, withTimeline).run();
     }
 
     @Test
-    @Timeout(value = 3, unit = TimeUnit.HOURS) // for a million
+    @Timeout(value = 3, unit = TimeUnit.HOURS) // enough for a million seeds
     @DisplayName(
             "A1-A5, B1-B7, B10-B13, B16, C1, C4, D1, D3, D4, E1-E3, E13, F1, F6, F9, F10: no history loses an update, breaks"
                     + " exclusion, or leaves anything behind")
-    void keepsTheRules() {
+    void noHistoryViolatesARule() {
         Long only = Long.getLong("reactivelock.seed");
         if (only != null) {
-            Simulation told = run(only, Guarding.FENCED, true);
-            System.out.println(told.timeline);
-            assertThat(told.violations).isEmpty();
+            Simulation replay = run(only, Guarding.FENCED, true);
+            System.out.println(replay.timeline);
+            assertThat(replay.violations).isEmpty();
             return;
         }
         LongAdder grants = new LongAdder();
@@ -80,15 +81,15 @@ class SimulationTest {
     }
 
     private static String explain(long seed) {
-        Simulation told = run(seed, Guarding.FENCED, true);
-        return told.timeline + "\nSeed " + seed + ": " + told.violations
+        Simulation replay = run(seed, Guarding.FENCED, true);
+        return replay.timeline + "\nSeed " + seed + ": " + replay.violations
                 + "\nAgain: ./mvnw verify -pl reactive-lock/testkit -am -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false"
                 + " -Dreactivelock.seed=" + seed;
     }
 
     @Test
-    @DisplayName("a seed tells the same history again")
-    void repeats() {
+    @DisplayName("a seed reproduces its history")
+    void aSeedReproducesItsHistory() {
         LongStream.range(0, 50)
                 .forEach(seed -> assertThat(
                                 run(seed, Guarding.FENCED, true).timeline.lines())
@@ -98,8 +99,8 @@ class SimulationTest {
 
     @ParameterizedTest
     @EnumSource(mode = Mode.EXCLUDE, names = "FENCED")
-    @DisplayName("E1-E3, control: without the guard, or with less than all of it, updates are lost")
-    void losesUpdates(Guarding guarding) {
+    @DisplayName("E1-E3, control: updates are lost without the guard, or with only a part of it")
+    void losesUpdatesWithoutTheFullGuard(Guarding guarding) {
         OptionalLong broken = LongStream.range(0, SEEDS_OF_A_RARE_CONTROL)
                 .parallel()
                 .filter(seed -> run(seed, guarding, false).violations.stream()
@@ -110,11 +111,11 @@ class SimulationTest {
     }
 
     @Test
-    @DisplayName("B1, B16, D3, control: where clocks and the server's data may go wrong, two believe to hold one lock")
-    void breaksExclusion() {
+    @DisplayName("B1, B16, D3, control: with clock faults and data loss, two leases of one lock overlap")
+    void leasesOverlapWithClockFaultsAndDataLoss() {
         assertThat(LongStream.range(0, CONTROL_SEEDS)
                         .parallel()
-                        .filter(seed -> new Simulation(seed, Weather.ROUGH, Guarding.FENCED, false).run().overlaps > 0)
+                        .filter(seed -> new Simulation(seed, FaultMix.ROUGH, Guarding.FENCED, false).run().overlaps > 0)
                         .count())
                 .isPositive();
     }
@@ -126,32 +127,33 @@ class SimulationTest {
         List<Long> broken = LongStream.range(0, TRAFFIC_SEEDS)
                 .parallel()
                 .filter(seed -> {
-                    Simulation history = new Simulation(seed, Weather.TRAFFIC, Guarding.FENCED, false).run();
+                    Simulation history = new Simulation(seed, FaultMix.TRAFFIC, Guarding.FENCED, false).run();
                     return history.losses > 0 || !history.violations.isEmpty();
                 })
                 .boxed()
                 .toList();
         assertThat(broken)
                 .as(() -> {
-                    Simulation told = new Simulation(broken.get(0), Weather.TRAFFIC, Guarding.FENCED, true).run();
-                    return told.timeline + "\nSeed " + broken.get(0) + ": " + told.violations;
+                    Simulation replay = new Simulation(broken.get(0), FaultMix.TRAFFIC, Guarding.FENCED, true).run();
+                    return replay.timeline + "\nSeed " + broken.get(0) + ": " + replay.violations;
                 })
                 .isEmpty();
         assertThat(LongStream.range(0, TRAFFIC_SEEDS)
                         .parallel()
                         .filter(seed ->
-                                new Simulation(seed, Weather.ONE_CONNECTION, Guarding.FENCED, false).run().losses > 0)
+                                new Simulation(seed, FaultMix.ONE_CONNECTION, Guarding.FENCED, false).run().losses > 0)
                         .findAny())
                 .isPresent();
     }
 
     @Test
     @DisplayName(
-            "B4, B7: two never believe where sessions end with all their leases; in the control, where nobody tells, some do")
-    void losesLeasesWithTheirSession() {
+            "B4, B7: leases never overlap if the end of a session is signalled; in the control, without "
+                    + "the signal, some do")
+    void leasesNeverOverlapIfASessionsEndIsSignalled() {
         List<Long> broken = LongStream.range(0, CONTROL_SEEDS)
                 .parallel()
-                .filter(seed -> !new Simulation(seed, Weather.SESSIONS, Guarding.FENCED, false)
+                .filter(seed -> !new Simulation(seed, FaultMix.SESSIONS, Guarding.FENCED, false)
                         .run()
                         .violations
                         .isEmpty())
@@ -159,14 +161,14 @@ class SimulationTest {
                 .toList();
         assertThat(broken)
                 .as(() -> {
-                    Simulation told = new Simulation(broken.get(0), Weather.SESSIONS, Guarding.FENCED, true).run();
-                    return told.timeline + "\nSeed " + broken.get(0) + ": " + told.violations;
+                    Simulation replay = new Simulation(broken.get(0), FaultMix.SESSIONS, Guarding.FENCED, true).run();
+                    return replay.timeline + "\nSeed " + broken.get(0) + ": " + replay.violations;
                 })
                 .isEmpty();
         assertThat(LongStream.range(0, CONTROL_SEEDS)
                         .parallel()
                         .filter(seed ->
-                                new Simulation(seed, Weather.SILENT_SESSIONS, Guarding.FENCED, false).run().overlaps
+                                new Simulation(seed, FaultMix.SILENT_SESSIONS, Guarding.FENCED, false).run().overlaps
                                         > 0)
                         .findAny())
                 .isPresent();

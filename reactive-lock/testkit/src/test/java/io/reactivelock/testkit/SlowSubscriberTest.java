@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 class SlowSubscriberTest {
-    /** Renewed often, and yet no pause of a busy machine ends it. */
+    /** Renewed often, but long enough to survive any pause of a busy machine. */
     private static final LockRequest RENEWED =
             LockRequest.of("renewed").leaseTime(Duration.ofSeconds(20)).renewalInterval(Duration.ofMillis(30));
 
     @Test
-    @DisplayName("G6, B8: user code that blocks when it hears of a loss delays no renewal of another lease")
-    void delaysNoRenewal() throws InterruptedException {
+    @DisplayName("G6, B8: a loss subscriber that blocks delays no renewal of another lease")
+    void aBlockedLossSubscriberDelaysNoRenewal() throws InterruptedException {
         InMemoryLockBackend server = InMemoryLockBackend.create();
         LockClient client = LockClient.create(server);
         CountDownLatch blocked = new CountDownLatch(4);
@@ -31,8 +31,8 @@ class SlowSubscriberTest {
                 blocked.countDown();
                 waitFor(release);
             });
-            // not by its lease time: on a busy machine that would be over before somebody listens, who then is told on
-            // this thread
+            // ends the lease explicitly: on a busy machine it could expire before the subscription, which would then
+            // block this thread
             server.endLease(name);
         }
         Lease renewed = acquired(client, RENEWED);
@@ -48,7 +48,7 @@ class SlowSubscriberTest {
 
     @Test
     @DisplayName("G6: user code that blocks as its acquire times out delays no renewal of another lease")
-    void delaysNoRenewalWhereAnAcquireTimesOut() throws InterruptedException {
+    void aBlockedTimeoutSubscriberDelaysNoRenewal() throws InterruptedException {
         InMemoryLockBackend server = InMemoryLockBackend.create();
         LockClient client = LockClient.create(server);
         Lease renewed = acquired(client, RENEWED);

@@ -6,20 +6,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import reactor.core.scheduler.Scheduler;
 
-/** What happened in one history, for people; kept only where somebody will read it. */
+/** A readable log of one history. It records events only if it will be printed. */
 final class Timeline {
     private final boolean kept;
-    private final Scheduler truth;
+    private final Scheduler trueTime;
     private final List<String> lines = new ArrayList<>();
 
-    Timeline(boolean kept, Scheduler truth) {
+    Timeline(boolean kept, Scheduler trueTime) {
         this.kept = kept;
-        this.truth = truth;
+        this.trueTime = trueTime;
     }
 
-    void add(String who, Supplier<String> what) {
+    void add(String actor, Supplier<String> event) {
         if (kept) {
-            lines.add("%8.3f s  %-9s %s".formatted(truth.now(TimeUnit.MILLISECONDS) / 1e3, who, what.get()));
+            lines.add("%8.3f s  %-9s %s".formatted(trueTime.now(TimeUnit.MILLISECONDS) / 1e3, actor, event.get()));
         }
     }
 

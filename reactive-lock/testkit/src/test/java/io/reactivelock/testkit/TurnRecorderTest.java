@@ -15,18 +15,18 @@ class TurnRecorderTest {
 
     @Test
     @DisplayName("turns of another test on the same backend do not count")
-    void tellsTestsApart() {
+    void ignoresTheTurnsOfOtherTests() {
         try (TurnRecorder turns = new TurnRecorder(backend, time)) {
-            Holder others = called("another lock");
-            Holder ours = called("lock");
+            Holder others = waiterWithTurn("another lock");
+            Holder ours = waiterWithTurn("lock");
             turns.await(others);
             turns.await(ours);
             assertThat(turns.seenOf(ours, newHolder())).containsExactly(ours);
         }
     }
 
-    /** A waiter whose turn has come. */
-    private Holder called(String name) {
+    /** Returns a waiter whose turn has come. */
+    private Holder waiterWithTurn(String name) {
         Holder holder = newHolder();
         Holder waiter = newHolder();
         enqueue(name, holder);
