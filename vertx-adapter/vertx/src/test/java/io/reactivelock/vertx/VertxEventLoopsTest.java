@@ -1,5 +1,6 @@
 package io.reactivelock.vertx;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -83,13 +84,13 @@ class VertxEventLoopsTest {
     @DisplayName("is refused if Lettuce and Vert.x use different transports")
     void rejectsDifferentTransports() {
         Vertx other = Vertx.vertx(new VertxOptions().setPreferNativeTransport(!vertx.isNativeTransportEnabled()));
-        if (other.isNativeTransportEnabled() == vertx.isNativeTransportEnabled()) {
-            System.out.println("Not tested without a native transport: the rejection of different transports");
-        } else {
+        try {
+            assumeTrue(other.isNativeTransportEnabled() != vertx.isNativeTransportEnabled(), "needs a native transport");
             assertThatThrownBy(() -> VertxEventLoops.clientResources(other))
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("only on the same transport");
+        } finally {
+            other.close().await();
         }
-        other.close().await();
     }
 }

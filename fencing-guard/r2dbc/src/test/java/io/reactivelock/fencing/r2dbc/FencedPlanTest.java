@@ -80,21 +80,10 @@ class FencedPlanTest {
 
                 assertThat(plan).contains("One-Time Filter: COALESCE").contains("LockRows");
                 // The filter is above every scan of the user's tables.
-                assertThat(plan.indexOf("One-Time Filter: COALESCE"))
-                        .isLessThan(firstOf(plan, "Scan on balance", "Scan on log", "Scan on stock", "Scan using"));
+                assertThat(plan.substring(0, plan.indexOf("One-Time Filter: COALESCE")))
+                        .doesNotContainPattern("Scan (using \\w+ )?on (balance|log|stock)");
             }
         }
-    }
-
-    private static int firstOf(String plan, String... scans) {
-        int first = plan.length();
-        // The scan of the fence is in a separate plan, before the filter.
-        int after = plan.indexOf("One-Time Filter: COALESCE");
-        for (String scan : scans) {
-            int found = plan.indexOf(scan, after);
-            first = found < 0 ? first : Math.min(first, found);
-        }
-        return first;
     }
 
     private static String explain(Statement statement, String own) throws SQLException {
