@@ -110,9 +110,8 @@ class HoldAtLeastTest {
     }
 
     @Test
-    @DisplayName(
-            "C10: the shortening waits for a renewal in flight, which would undo it, but at most for half"
-                    + " of the rest")
+    @DisplayName("C10: the shortening waits for a renewal in flight, which would undo it, but at most for half"
+            + " of the rest")
     void theShorteningWaitsForARenewalInFlight() {
         Lease lease = acquired(0);
         time.advanceTimeBy(ofSeconds(9));

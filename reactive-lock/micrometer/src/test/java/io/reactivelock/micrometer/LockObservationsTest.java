@@ -57,7 +57,8 @@ class LockObservationsTest {
     private final TestObservationRegistry registry = TestObservationRegistry.create();
     private final List<Lease> dropped = new CopyOnWriteArrayList<>();
     private final LockClient plain = LockClient.create(
-            new ContextRecordingBackend(), LockClientOptions.defaults().scheduler(time).observer(new LockObserver() {
+            new ContextRecordingBackend(),
+            LockClientOptions.defaults().scheduler(time).observer(new LockObserver() {
                 @Override
                 public void leaseDropped(Lease lease) {
                     dropped.add(lease);

@@ -100,8 +100,7 @@ class ElectionSimulationTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
-    @DisplayName(
-            "I2, D3: no two terms write under one token, despite pauses and data loss")
+    @DisplayName("I2, D3: no two terms write under one token, despite pauses and data loss")
     void noTwoTermsWriteUnderOneToken(long seed) {
         Random random = new Random(seed);
         List<Instance> instances = instances();

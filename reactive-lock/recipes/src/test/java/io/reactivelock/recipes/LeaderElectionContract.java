@@ -89,9 +89,8 @@ interface LeaderElectionContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName(
-            "I2, B7: a loss cancels the term's work before another candidate leads, and the old leader "
-                    + "campaigns again")
+    @DisplayName("I2, B7: a loss cancels the term's work before another candidate leads, and the old leader "
+            + "campaigns again")
     default void cancelsTheWorkOnALossAndCampaignsAgain() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LockRequest request = scene.request("a")
@@ -127,8 +126,7 @@ interface LeaderElectionContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName(
-            "I2: an error of the work ends the term and the result, even if it is the failure of another lock")
+    @DisplayName("I2: an error of the work ends the term and the result, even if it is the failure of another lock")
     default void theTermEndsWithItsWork() {
         try (RecipeScene scene = new RecipeScene(this)) {
             LeaderElection election = LeaderElection.create(scene.first, "one");

@@ -94,8 +94,7 @@ interface MultiLockContract extends RecipeContract {
     }
 
     @Test
-    @DisplayName(
-            "I5: random sets of names from three clients exclude each other and never deadlock")
+    @DisplayName("I5: random sets of names from three clients exclude each other and never deadlock")
     default void neverDeadlocks() {
         try (RecipeScene scene = new RecipeScene(this)) {
             List<LockClient> clients = List.of(scene.first, scene.second, scene.another());

@@ -115,8 +115,7 @@ class PermitsSimulationTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
-    @DisplayName(
-            "I10, D3: no two writers write under one token, despite pauses and data loss")
+    @DisplayName("I10, D3: no two writers write under one token, despite pauses and data loss")
     void noTwoWritersWriteUnderOneToken(long seed) {
         Random random = new Random(seed);
         processes.forEach(process -> write(process, random));

@@ -97,8 +97,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    @DisplayName(
-            "a fenced purchase takes three statements, or four if guard and locks have separate pools")
+    @DisplayName("a fenced purchase takes three statements, or four if guard and locks have separate pools")
     void aFencedPurchaseTakesThreeStatements() {
         ConnectionPool other = counting();
         LockClient apart = LockClient.create(PostgresLockBackend.create(other, database.factory()));
@@ -184,8 +183,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    @DisplayName(
-            "F10: a lease from a local hand-off has its own token, which is not yet advanced")
+    @DisplayName("F10: a lease from a local hand-off has its own token, which is not yet advanced")
     void aLocalHandOffDoesNotAdvanceTheFence() {
         LockClient client = LockClient.create(
                 PostgresLockBackend.create(pool, database.factory()),

@@ -81,9 +81,8 @@ class RecipesTest {
         }
 
         @Test
-        @DisplayName(
-                "I2, B9: a write that is refused after the term has ended counts as a loss, not as a "
-                        + "failure of the work")
+        @DisplayName("I2, B9: a write that is refused after the term has ended counts as a loss, not as a "
+                + "failure of the work")
         void aLateRefusalIsALoss() {
             PausableScheduler threads = new PausableScheduler(scheduler);
             LockClient locks =
@@ -108,8 +107,7 @@ class RecipesTest {
         }
 
         @Test
-        @DisplayName(
-                "I2, G9: a candidate survives a refused login or a missing table, and retries with back-off")
+        @DisplayName("I2, G9: a candidate survives a refused login or a missing table, and retries with back-off")
         void campaignsAfterRefusals() {
             FaultyLockBackend network = FaultyLockBackend.around(server, scheduler);
             LeaderElection election = LeaderElection.create(LockClient.create(network, time().options()), "one");

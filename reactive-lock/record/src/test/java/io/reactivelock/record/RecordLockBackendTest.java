@@ -94,9 +94,8 @@ class RecordLockBackendTest {
     }
 
     @Test
-    @DisplayName(
-            "F2: a dead holder's lock is freed a lease time after a client first sees it, even if that "
-                    + "client never retries")
+    @DisplayName("F2: a dead holder's lock is freed a lease time after a client first sees it, even if that "
+            + "client never retries")
     void freesADeadHoldersLockInTheBackground() {
         attempt(backend, FIRST);
         backend.close().block(Duration.ZERO);
@@ -112,8 +111,7 @@ class RecordLockBackendTest {
     }
 
     @Test
-    @DisplayName(
-            "C10: a lock with a minimum hold is freed on time, also for a client that has not watched it")
+    @DisplayName("C10: a lock with a minimum hold is freed on time, also for a client that has not watched it")
     void freesItsOwnLocksInTime() {
         attempt(backend, FIRST);
         Duration rest = Duration.ofSeconds(6);

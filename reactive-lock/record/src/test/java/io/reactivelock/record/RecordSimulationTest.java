@@ -19,9 +19,8 @@ class RecordSimulationTest {
     private static final double CLOCKS_APART = 0.015;
 
     @Test
-    @DisplayName(
-            "A1, A3, B1, B16, C4, D1, F2: no history grants a lock twice, leaves it held, or loses it "
-                    + "with its holder")
+    @DisplayName("A1, A3, B1, B16, C4, D1, F2: no history grants a lock twice, leaves it held, or loses it "
+            + "with its holder")
     void noHistoryViolatesARule() {
         LongAdder grants = new LongAdder();
         LongAdder deaths = new LongAdder();

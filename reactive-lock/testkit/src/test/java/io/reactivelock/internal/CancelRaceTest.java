@@ -113,9 +113,8 @@ class CancelRaceTest {
 
     @ParameterizedTest
     @MethodSource("operatorsThatGiveUp")
-    @DisplayName(
-            "A3, C9, G2: a lease that arrives while an operator gives up is used, released, or dropped "
-                    + "and not renewed")
+    @DisplayName("A3, C9, G2: a lease that arrives while an operator gives up is used, released, or dropped "
+            + "and not renewed")
     void endsALeaseThatNoSubscriberReceives(UnaryOperator<Mono<Lease>> operator) {
         LockRequest noticedSoon = LockRequest.of("any")
                 .leaseTime(Duration.ofSeconds(2))

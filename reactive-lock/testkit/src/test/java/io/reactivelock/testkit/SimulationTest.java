@@ -147,9 +147,8 @@ class SimulationTest {
     }
 
     @Test
-    @DisplayName(
-            "B4, B7: leases never overlap if the end of a session is signalled; in the control, without "
-                    + "the signal, some do")
+    @DisplayName("B4, B7: leases never overlap if the end of a session is signalled; in the control, without "
+            + "the signal, some do")
     void leasesNeverOverlapIfASessionsEndIsSignalled() {
         List<Long> broken = LongStream.range(0, CONTROL_SEEDS)
                 .parallel()

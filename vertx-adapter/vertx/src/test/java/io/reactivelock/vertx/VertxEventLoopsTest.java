@@ -1,8 +1,8 @@
 package io.reactivelock.vertx;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.resource.ClientResources;
@@ -85,7 +85,8 @@ class VertxEventLoopsTest {
     void rejectsDifferentTransports() {
         Vertx other = Vertx.vertx(new VertxOptions().setPreferNativeTransport(!vertx.isNativeTransportEnabled()));
         try {
-            assumeTrue(other.isNativeTransportEnabled() != vertx.isNativeTransportEnabled(), "needs a native transport");
+            assumeTrue(
+                    other.isNativeTransportEnabled() != vertx.isNativeTransportEnabled(), "needs a native transport");
             assertThatThrownBy(() -> VertxEventLoops.clientResources(other))
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("only on the same transport");

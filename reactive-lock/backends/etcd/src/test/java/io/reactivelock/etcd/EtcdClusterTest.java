@@ -51,9 +51,8 @@ class EtcdClusterTest {
     }
 
     @Test
-    @DisplayName(
-            "D1: a lock stays held if any one member is killed, including the leader, and its next token "
-                    + "is higher")
+    @DisplayName("D1: a lock stays held if any one member is killed, including the leader, and its next token "
+            + "is higher")
     void survivesTheLossOfAnyOneMember() {
         String name = name();
         Holder holder = holder();

@@ -51,8 +51,7 @@ class EtcdCostTest {
     }
 
     @Test
-    @DisplayName(
-            "A released lock's etcd lease is reused only while it is fresh, so that a lock costs two writes")
+    @DisplayName("A released lock's etcd lease is reused only while it is fresh, so that a lock costs two writes")
     void reusesAFreshEtcdLease() {
         EtcdLockBackend backend = fixture.otherBackend();
         VirtualTimeScheduler time = VirtualTimeScheduler.create();

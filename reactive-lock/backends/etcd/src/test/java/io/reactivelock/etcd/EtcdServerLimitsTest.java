@@ -61,9 +61,8 @@ class EtcdServerLimitsTest {
     }
 
     @Test
-    @DisplayName(
-            "A user needs rights only on the key prefix; an outdated login token is replaced, and a wrong"
-                    + " password is reported")
+    @DisplayName("A user needs rights only on the key prefix; an outdated login token is replaced, and a wrong"
+            + " password is reported")
     void logsInWithRightsOnlyOnItsPrefix() {
         try (EtcdServer server = EtcdServer.start("--bcrypt-cost=4");
                 EtcdFixture fixture = new EtcdFixture(server)) {

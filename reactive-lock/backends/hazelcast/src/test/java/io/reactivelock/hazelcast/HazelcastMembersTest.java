@@ -61,9 +61,8 @@ class HazelcastMembersTest {
     }
 
     @Test
-    @DisplayName(
-            "D3: the unsafe mode, in which a failover can grant a lock twice, is refused on members and "
-                    + "on clients")
+    @DisplayName("D3: the unsafe mode, in which a failover can grant a lock twice, is refused on members and "
+            + "on clients")
     void refusesTheUnsafeMode() {
         try (HazelcastCluster cluster = HazelcastCluster.start(1)) {
             for (var hazelcast : List.of(cluster.members().get(0), cluster.client())) {

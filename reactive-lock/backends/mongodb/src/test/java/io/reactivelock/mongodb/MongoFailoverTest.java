@@ -105,9 +105,8 @@ class MongoFailoverTest implements MovedEndpointContract {
     }
 
     @Test
-    @DisplayName(
-            "D1: a lock outlives the primary, its next token is higher, and an attempt without a majority"
-                    + " fails as transient")
+    @DisplayName("D1: a lock outlives the primary, its next token is higher, and an attempt without a majority"
+            + " fails as transient")
     void outlivesThePrimary() {
         MongoLockBackend backend = connect();
         String name = name();
@@ -144,9 +143,8 @@ class MongoFailoverTest implements MovedEndpointContract {
 
     @Test
     @Timeout(3_600)
-    @DisplayName(
-            "B1, D1: if members die or a paused primary resumes, no two clients hold a lock at once, and "
-                    + "tokens rise")
+    @DisplayName("B1, D1: if members die or a paused primary resumes, no two clients hold a lock at once, and "
+            + "tokens rise")
     void excludesInAStorm() {
         new LockStorm(Duration.ofSeconds(3), Duration.ofMillis(10))
                 .expectExclusion(MongoFailoverTest::connect, MongoFailoverTest::disturbOne);

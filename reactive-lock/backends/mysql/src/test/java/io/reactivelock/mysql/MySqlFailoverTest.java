@@ -45,9 +45,8 @@ class MySqlFailoverTest implements MovedEndpointContract {
     static final MySqlExtension MYSQL = MySqlExtension.ofOnesOwn();
 
     @Test
-    @DisplayName(
-            "H19, G10: a read-only server grants, renews and releases nothing, even for a user with the "
-                    + "right to write there")
+    @DisplayName("H19, G10: a read-only server grants, renews and releases nothing, even for a user with the "
+            + "right to write there")
     void refusesAReplica() {
         try (MySqlServer server = MySqlServer.start();
                 MySqlFixture fixture = new MySqlFixture(server)) {

@@ -222,8 +222,7 @@ class PostgresEnvironmentTest {
     }
 
     @Test
-    @DisplayName(
-            "B8: with an exhausted pool, leases are still renewed, and attempts fail with the reason")
+    @DisplayName("B8: with an exhausted pool, leases are still renewed, and attempts fail with the reason")
     void renewsLeasesWhileThePoolIsExhausted() {
         ConnectionPool pool = PostgresFixture.pool(fixture.factory(), 1);
         PostgresLockBackend backend = PostgresLockBackend.create(pool).replyTimeout(PATIENCE);
@@ -314,8 +313,7 @@ class PostgresEnvironmentTest {
             // the earlier waiter must enqueue again, and does not block other clients
             assertThat(other.tryAcquire("a", holder())).isInstanceOf(Granted.class);
             PostgresFixture.await(
-                    "the fixture has reconnected",
-                    () -> other.query("SELECT 1").equals("1"));
+                    "the fixture has reconnected", () -> other.query("SELECT 1").equals("1"));
         }
     }
 

@@ -80,9 +80,8 @@ class PostgresFailoverTest {
     }
 
     @Test
-    @DisplayName(
-            "a standby's clock lengthens a lease if it is behind and may end it if it is ahead; tokens "
-                    + "rise in both cases")
+    @DisplayName("a standby's clock lengthens a lease if it is behind and may end it if it is ahead; tokens "
+            + "rise in both cases")
     void tokensRiseOnAStandbyWithAnotherClock() {
         try (PostgresCopy standby = following()) {
             fixture.execute("ALTER ROLE CURRENT_USER SET synchronous_commit = 'on'");

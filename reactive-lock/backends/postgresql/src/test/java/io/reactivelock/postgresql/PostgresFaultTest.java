@@ -60,7 +60,9 @@ class PostgresFaultTest implements NetworkFaultContract {
     void close() {
         proxy.heal();
         backend.close().block(PATIENCE);
-        await("all connections are back in the pool", () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
+        await(
+                "all connections are back in the pool",
+                () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
         pool.close().block(PATIENCE);
         proxy.close();
         fixture.close();

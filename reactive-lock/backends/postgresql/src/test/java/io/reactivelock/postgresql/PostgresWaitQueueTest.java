@@ -48,8 +48,7 @@ class PostgresWaitQueueTest {
     }
 
     @Test
-    @DisplayName(
-            "F3: a release skips and deletes waiters that have been silent for three check intervals")
+    @DisplayName("F3: a release skips and deletes waiters that have been silent for three check intervals")
     void aReleaseSkipsAndDeletesSilentWaiters() {
         Holder owner = holder();
         Holder silent = holder();
@@ -185,8 +184,7 @@ class PostgresWaitQueueTest {
     }
 
     @Test
-    @DisplayName(
-            "D1, F11: three clients lose no increment of an unprotected counter, and their tokens rise")
+    @DisplayName("D1, F11: three clients lose no increment of an unprotected counter, and their tokens rise")
     void clientsExcludeEachOtherWithRisingTokens() {
         List<LockClient> clients = Stream.generate(() -> LockClient.create(fixture.otherBackend()))
                 .limit(3)

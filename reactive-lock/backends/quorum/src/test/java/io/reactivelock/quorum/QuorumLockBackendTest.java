@@ -195,9 +195,8 @@ class QuorumLockBackendTest {
     }
 
     @Test
-    @DisplayName(
-            "B3: a lease that a majority has forgotten is lost and not retaken, and its remaining votes "
-                    + "are released")
+    @DisplayName("B3: a lease that a majority has forgotten is lost and not retaken, and its remaining votes "
+            + "are released")
     void losesALeaseThatAMajorityHasForgotten() {
         Holder holder = holder();
         servers.token(quorum, "a", holder);

@@ -15,9 +15,8 @@ class QuorumSimulationTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 300);
 
     @Test
-    @DisplayName(
-            "A1, B1, D1: with a minority of servers down, no two clients hold a lock at once, tokens "
-                    + "rise, and no vote remains")
+    @DisplayName("A1, B1, D1: with a minority of servers down, no two clients hold a lock at once, tokens "
+            + "rise, and no vote remains")
     void noHistoryViolatesARule() {
         LongAdder grants = new LongAdder();
         LongAdder faults = new LongAdder();

@@ -216,8 +216,7 @@ class GuardUseTest {
     }
 
     @Test
-    @DisplayName(
-            "never runs unfenced during a database outage: the call fails, and the next call checks again")
+    @DisplayName("never runs unfenced during a database outage: the call fails, and the next call checks again")
     void failsRatherThanRunUnfencedDuringAnOutage() {
         try (TcpProxy proxy = TcpProxy.to(SERVER.host(), SERVER.port())) {
             String url = "spring.r2dbc.url=r2dbc:postgresql://" + proxy.host() + ":" + proxy.port() + "/"

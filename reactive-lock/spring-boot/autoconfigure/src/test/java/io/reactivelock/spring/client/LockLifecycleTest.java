@@ -174,8 +174,7 @@ class LockLifecycleTest {
     }
 
     @Test
-    @DisplayName(
-            "stay held through a pause and a stop of its context, and can be acquired afterwards")
+    @DisplayName("stay held through a pause and a stop of its context, and can be acquired afterwards")
     void keepsWorkingAfterPauseAndStop() {
         try (ConfigurableApplicationContext application = start()) {
             LockClient locks = application.getBean(LockClient.class);

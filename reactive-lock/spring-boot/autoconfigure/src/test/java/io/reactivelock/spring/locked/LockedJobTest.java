@@ -128,8 +128,7 @@ class LockedJobTest {
     }
 
     @Test
-    @DisplayName(
-            "runs once on three instances that start and close in turn, even in the middle of the work")
+    @DisplayName("runs once on three instances that start and close in turn, even in the middle of the work")
     void runsOnceOnInstancesThatStartInTurn() throws InterruptedException {
         InMemoryLockBackend backend = InMemoryLockBackend.create();
         for (Mono<Void> each : List.of(Mono.<Void>empty(), Mono.<Void>never())) {

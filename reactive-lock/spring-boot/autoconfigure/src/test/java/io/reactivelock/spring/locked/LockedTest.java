@@ -561,8 +561,7 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName(
-            "calls inner advice for each subscription, and exposes the invocation on the thread that got the lock")
+    @DisplayName("calls inner advice for each subscription, and exposes the invocation on the thread that got the lock")
     void callsInnerAdviceForEachSubscription() {
         shops().run(context -> {
             Mono<String> bought = context.getBean(Store.class).buy("a").subscribeOn(Schedulers.parallel());

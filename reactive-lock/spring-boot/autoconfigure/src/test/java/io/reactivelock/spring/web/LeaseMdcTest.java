@@ -41,7 +41,8 @@ class LeaseMdcTest {
         runner.run(context -> {
             LockClient locks = context.getBean(LockClient.class);
 
-            Mono<Void> work = recordMdc().then(locks.withLock(
+            Mono<Void> work = recordMdc()
+                    .then(locks.withLock(
                             LockRequest.of("outer"),
                             outer -> recordMdc(outer)
                                     .then(locks.withLock(LockRequest.of("inner"), inner -> recordMdc(inner)))
