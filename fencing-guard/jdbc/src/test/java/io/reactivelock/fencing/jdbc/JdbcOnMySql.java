@@ -36,7 +36,9 @@ abstract class JdbcOnMySql extends MySqlGuardContract {
 
     @Override
     protected RoundTripContract.Limits roundTrips() {
-        return new RoundTripContract.Limits(1, 3, 3, 3, 3);
+        // Connector/J asks before each write whether the session is read-only
+        int trips = driver == Driver.CONNECTOR_J ? 4 : 3;
+        return new RoundTripContract.Limits(1, trips, trips, trips, trips);
     }
 
     @Nested
