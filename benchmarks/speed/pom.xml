@@ -11,16 +11,16 @@
   <name>Benchmarks: speed</name>
 
   <properties>
-    <!-- tests take no time that counts, so they need no machine of their own -->
+    <!-- the tests measure no speed, so they may run beside another JMH process -->
     <surefire.module.args>-Djmh.ignoreLock=true</surefire.module.args>
-    <!-- what JMH generates yields to other threads -->
+    <!-- JMH's generated code calls Thread.yield, which Error Prone rejects -->
     <error-prone.module.args>-XepExcludedPaths:.*/generated-sources/.*</error-prone.module.args>
     <surefire.forks>2</surefire.forks>
   </properties>
 
   <dependencyManagement>
     <dependencies>
-      <!-- convergence of what Spring Boot and the peers bring -->
+      <!-- Spring Boot and the competitors depend on different versions of these libraries -->
       <dependency>
         <groupId>org.springframework</groupId>
         <artifactId>spring-framework-bom</artifactId>
@@ -74,7 +74,7 @@
       <groupId>org.apache.curator</groupId>
       <artifactId>curator-recipes</artifactId>
     </dependency>
-    <!-- brings what ZooKeeper's servers need -->
+    <!-- brings the libraries of ZooKeeper's server -->
     <dependency>
       <groupId>org.apache.curator</groupId>
       <artifactId>curator-test</artifactId>
@@ -84,7 +84,7 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-postgresql</artifactId>
       <exclusions>
-        <!-- Lettuce takes it where it is there, and Redisson does not: so that all run on the same transport -->
+        <!-- Lettuce prefers epoll and Redisson does not, but all subjects must use the same transport -->
         <exclusion>
           <groupId>io.netty</groupId>
           <artifactId>netty-transport-native-epoll</artifactId>
@@ -121,6 +121,19 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-spring-boot-autoconfigure</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-r2dbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.hibernate.orm</groupId>
+      <artifactId>hibernate-core</artifactId>
+      <version>7.4.13.Final</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
@@ -208,7 +221,7 @@
       <groupId>org.knowm.xchart</groupId>
       <artifactId>xchart</artifactId>
     </dependency>
-    <!-- XChart's own, optional there: it writes SVG -->
+    <!-- XChart needs this optional dependency to write SVG -->
     <dependency>
       <groupId>de.erichseifert.vectorgraphics2d</groupId>
       <artifactId>VectorGraphics2D</artifactId>
@@ -240,7 +253,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- also for the JVMs that measure, which are over in a second in a test -->
+            <!-- a test's benchmark JVMs live only for seconds, so they get the same JIT flags -->
             <JDK_JAVA_OPTIONS>${surefire.jit.args}</JDK_JAVA_OPTIONS>
           </environmentVariables>
         </configuration>

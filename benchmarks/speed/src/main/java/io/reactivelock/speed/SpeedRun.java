@@ -18,6 +18,8 @@ import io.reactivelock.speed.hotkey.HotKeyQuestion;
 import io.reactivelock.speed.mysql.MySqlQuestion;
 import io.reactivelock.speed.permits.PermitsQuestion;
 import io.reactivelock.speed.renewal.RenewalQuestion;
+import io.reactivelock.speed.sale.SaleCountsQuestion;
+import io.reactivelock.speed.sale.SaleQuestion;
 import io.reactivelock.speed.spring.SpringQuestion;
 import io.reactivelock.speed.waiting.ClusterQuestion;
 import io.reactivelock.speed.waiting.WaitingQuestion;
@@ -60,9 +62,12 @@ final class SpeedRun implements Callable<Integer> {
     /** System property with the directory of the module; benchmarks/speed/run sets it. */
     private static final String HOME = "reactivelock.benchmarks.home";
 
-    /** Renewal comes first, because it measures the heap, on which closed clients leave garbage for a while. */
+    /** Renewal measures the heap, so it precedes all questions whose clients and proxies leave garbage in this JVM. */
     static final List<Question> QUESTIONS = List.of(
+            SaleQuestion.direct(),
             new RenewalQuestion(),
+            SaleQuestion.delayed(),
+            new SaleCountsQuestion(),
             new FreeCycleQuestion(),
             new HotKeyQuestion(),
             new HandOffQuestion(),

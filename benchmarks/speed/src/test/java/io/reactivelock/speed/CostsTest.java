@@ -40,7 +40,7 @@ class CostsTest {
         "1000, 0, 211, 1, baseline: instructions-Redis-8.8/ours",
         "NaN, 0, 200, 1, **missing**"
     })
-    void growthOfMoreThanFivePercentFails(String bytes, int leaks, int instructions, int exitCode, String text)
+    void failsOnGrowthAboveFivePercent(String bytes, int leaks, int instructions, int exitCode, String text)
             throws IOException {
         measure(bytes, leaks, instructions);
 
@@ -51,7 +51,7 @@ class CostsTest {
     }
 
     @Test
-    void aMissingFigureFailsAndIsNotRecorded() throws IOException {
+    void neitherAcceptsNorRecordsAMissingFigure() throws IOException {
         Files.writeString(results.resolve("ratios.json"), "{\"bytes\": 1, \"leaks\": 0}");
 
         assertThat(costs("check").exitCode()).isOne();
@@ -60,7 +60,7 @@ class CostsTest {
     }
 
     @Test
-    void theEmptyOutputOfAFailedCountFails() throws IOException {
+    void rejectsTheEmptyOutputOfAFailedCount() throws IOException {
         measure("1000", 0, 200);
         Files.writeString(results.resolve("instructions-Redis-8.8.json"), "");
 
@@ -68,7 +68,7 @@ class CostsTest {
     }
 
     @Test
-    void aRecordedRunPassesTheCheck() throws IOException {
+    void acceptsARecordedRun() throws IOException {
         measure("2000", 0, 400);
 
         assertThat(costs("record").exitCode()).isZero();
@@ -77,7 +77,7 @@ class CostsTest {
     }
 
     @Test
-    void theBaselineHasOnlyKeysThatOtherLoadDoesNotChange() {
+    void baselineHasOnlyKeysThatAreIndependentOfLoad() {
         assertThat(JsonMapper.shared().readTree(Path.of("costs.json")).propertyNames())
                 .filteredOn(name -> !name.startsWith("instructions-"))
                 .isNotEmpty()

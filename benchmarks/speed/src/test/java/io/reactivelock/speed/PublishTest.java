@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.SpeedPlan;
+import io.reactivelock.speed.sale.SaleForm;
+import io.reactivelock.speed.sale.SaleQuestion;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -22,7 +24,7 @@ class PublishTest {
     private Path folder;
 
     @Test
-    void aRunReplacesTheFiguresAndKeepsTheText() throws IOException {
+    void replacesTheFiguresAndKeepsTheText() throws IOException {
         Path readme = Files.copy(README, folder.resolve("README.md"));
         Path run = Files.createDirectory(folder.resolve("run"));
         List<QuestionResult> answers =
@@ -34,17 +36,57 @@ class PublishTest {
         assertThat(publish.exitCode()).as(publish.output()).isZero();
         assertThat(readme)
                 .content(StandardCharsets.UTF_8)
-                .contains("| Curator | **1.24** / **1.24** |", "| Redis 8.8 | 1 | not measured |", "## Method");
+                .contains("| Curator | 1.24 / 1.24 |\n", "| Redis 8.8 | 1 | not measured |", "## Method")
+                .doesNotContain("goal", "**1.24**");
+        assertThat(folder.resolve("results/published/results.md"))
+                .content(StandardCharsets.UTF_8)
+                .contains("| Measurement | Result |\n|---|---|\n", "(`free1_vs_bare`) | 1.23 |\n")
+                .doesNotContain("Goal");
         assertThat(folder.resolve("results/published/redis.svg")).content().startsWith("<svg");
     }
 
     @Test
-    void resultsThatLackAFigureChangeNothing() throws IOException {
+    void publishesTheSaleAloneAndKeepsTheOtherResults() throws IOException {
+        Path readme = Files.copy(README, folder.resolve("README.md"));
+        Path published = Files.createDirectories(folder.resolve("results/published"));
+        Files.writeString(published.resolve("ratios.json"), "{\"free1_vs_bare\": 2}");
+        Files.writeString(published.resolve("redis.svg"), "earlier chart");
+        Path run = Files.createDirectory(folder.resolve("run"));
+        new SpeedReport(SpeedPlan.FULL, new Machine("", 2, 0), "Redis 8.8", List.of(sale()), List.of())
+                .writeFigures(run);
+
+        ScriptRun publish = ScriptRun.of("publish", run, "--only", "sale", "--readme", readme);
+
+        assertThat(publish.exitCode()).as(publish.output()).isZero();
+        String before = Files.readString(README);
+        assertThat(readme)
+                .content(StandardCharsets.UTF_8)
+                .contains("| Vert.x, `lockAndWrite` | 1.50 | 1.50 | 1.50 |")
+                .endsWith(before.substring(before.indexOf("<!-- published: sale-delayed -->")));
+        assertThat(published.resolve("sale.svg")).content().contains("JPA, Redisson", "2,000");
+        assertThat(published.resolve("redis.svg")).hasContent("earlier chart");
+        assertThat(published.resolve("ratios.json")).content().contains("free1_vs_bare", "sale_jpa_hot");
+    }
+
+    private static QuestionResult sale() {
+        QuestionResult.Builder answer = new QuestionResult.Builder(SaleQuestion.direct());
+        SaleQuestion.direct().keys().forEach(key -> answer.value(key, 1.5));
+        for (String load : List.of("1 in flight", "16 items", "16 on one item")) {
+            for (SaleForm form : SaleForm.values()) {
+                answer.figure(load, "sales/s", form.title(), 2_000)
+                        .figure(load + ", relative to Redisson", "ratio", form.title(), 1.5);
+            }
+        }
+        return answer.build();
+    }
+
+    @Test
+    void changesNothingIfAFigureIsMissing() throws IOException {
         Path readme = Files.copy(README, folder.resolve("README.md"));
 
         ScriptRun publish = ScriptRun.of("publish", folder, "--readme", readme);
 
-        assertThat(publish.output()).contains("nothing was changed, because the results lack free1_vs_bare");
+        assertThat(publish.output()).contains("nothing was changed, because the results lack sale,", "free1_vs_bare");
         assertThat(publish.exitCode()).isOne();
         assertThat(readme).hasSameBinaryContentAs(README);
         assertThat(folder.resolve("results")).doesNotExist();

@@ -41,7 +41,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,13 +50,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@DisplayName("A run that is over in seconds measures what a long one does")
-// ends what hangs: the JVMs that measure start one after the other, slowly on a busy machine
+/** Runs the benchmarks with a tiny plan. The timeout is long because their JVMs start slowly on a busy machine. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("long")
 @Tag("nightly")
 class SmokeTest {
-    /** So many that what they take of the heap is more than what comes and goes there. */
+    /** Enough leases that their memory exceeds the heap's fluctuation. */
     private static final int LEASES = 2_000;
 
     private static RedisServer server;
@@ -78,7 +76,7 @@ class SmokeTest {
     }
 
     @Test
-    void jmhMeasuresSubjectsInTurnsAndKeepsItsJson() {
+    void measuresSubjectsInTurnsAndKeepsTheJmhResults() {
         List<Subject> subjects = List.of(Subject.BARE_LETTUCE, Subject.REACTIVE_LOCK);
 
         Workload lone = new Workload("inFlight1", server.uri(), List.of(Subject.REACTIVE_LOCK), 1);
@@ -98,7 +96,7 @@ class SmokeTest {
     }
 
     @Test
-    void aFailedSubjectEndsTheBenchmarkAndNamesItsLog() {
+    void namesTheLogOfAFailedSubject() {
         Workload missing = new Workload("none", server.uri(), List.of(Subject.BARE_LETTUCE), 1);
         Path log = results.resolve("FreeCycle-BARE_LETTUCE.log");
 
@@ -109,18 +107,30 @@ class SmokeTest {
     }
 
     @Test
-    void freeCyclesMeasureTheirKeys() {
+    void measuresTheKeysOfTheFreeCycle() {
         assertMeasuresItsKeys("free-cycle");
     }
 
     /** The waiters have their own test, because their question always takes minutes. */
     @ParameterizedTest
-    @ValueSource(strings = {"hot-key", "permits", "adapter", "etcd", "zookeeper", "spring", "database"})
+    @ValueSource(
+            strings = {
+                "sale",
+                "sale-delayed",
+                "sale-counts",
+                "hot-key",
+                "permits",
+                "adapter",
+                "etcd",
+                "zookeeper",
+                "spring",
+                "database"
+            })
     @EnabledIfSystemProperty(
             named = "reactivelock.long",
             matches = "true",
             disabledReason = "a long form: add -Dreactivelock.long=true")
-    void everyThroughputBenchmarkMeasuresItsKeys(String name) {
+    void measuresTheKeysOfEachThroughputBenchmark(String name) {
         if (name.equals("etcd")) {
             EtcdServer.missingExecutable().ifPresent(Assumptions::abort);
         }
@@ -142,7 +152,7 @@ class SmokeTest {
             named = "reactivelock.long",
             matches = "true",
             disabledReason = "a long form: add -Dreactivelock.long=true")
-    void mySqlAndMariaDbMeasureTheirKeysAndCountStatements(MySqlFlavour flavour) {
+    void measuresTheKeysAndStatementsOfMySqlAndMariaDb(MySqlFlavour flavour) {
         flavour.missingExecutable().ifPresent(Assumptions::abort);
 
         QuestionResult answer = ask(flavour == MySqlFlavour.MYSQL ? MySqlQuestion.mySql() : MySqlQuestion.mariaDb());
@@ -160,7 +170,7 @@ class SmokeTest {
             named = "reactivelock.long",
             matches = "true",
             disabledReason = "a long form: add -Dreactivelock.long=true")
-    void delayedWritesPassTheProxy() {
+    void sendsDelayedWritesThroughTheProxy() {
         QuestionResult answer = ask(new FencedQuestion());
 
         assertThat(answer.values().get(Key.FENCED_DELAYED_ROUND_TRIP)).isGreaterThan(1);
@@ -172,7 +182,7 @@ class SmokeTest {
     }
 
     @Test
-    void grantsAreCountedByClient() {
+    void countsGrantsPerClient() {
         Workload workload = new Workload("clients16", server.uri(), List.of(Subject.REACTIVE_LOCK), 1);
 
         Scores scores = workload.in(Jmh.run(bench(tiny(1)), ManyClients.class, "subject", workload));
@@ -184,7 +194,7 @@ class SmokeTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyFormOfAWriteWrites(WriteForm form) {
+    void updatesRowsWithEachWriteForm(WriteForm form) {
         FencedWrite benchmark = new FencedWrite();
         benchmark.form = form;
         Accounts.create(PostgresServer.shared().r2dbcUrl());
@@ -193,7 +203,7 @@ class SmokeTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyAdapterLocks(Adapter adapter) {
+    void runsCyclesThroughEachAdapter(Adapter adapter) {
         AdapterCycle benchmark = new AdapterCycle();
         benchmark.adapter = adapter;
         runHere(server.uri(), benchmark::open, benchmark::inFlight1, benchmark::close);
@@ -201,15 +211,13 @@ class SmokeTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyFormOfALockLocks(LockForm form) {
+    void runsCyclesWithEachLockForm(LockForm form) {
         LockFormCycle benchmark = new LockFormCycle();
         benchmark.form = form;
         runHere(server.uri(), benchmark::open, benchmark::inFlight1, benchmark::close);
     }
 
-    /**
-     * What JMH does in a JVM of its own, which takes seconds to start. Each operation fails if it does not do its work.
-     */
+    /** Runs a benchmark in this JVM, which saves seconds. Each operation fails if it does not do its work. */
     private static void runHere(String address, Runnable open, Runnable operation, Runnable close) {
         System.setProperty(Jmh.SERVER, address);
         open.run();
@@ -221,24 +229,24 @@ class SmokeTest {
     }
 
     @Test
-    void handOffsAreTimed() {
+    void timesHandOffs() {
         assertThat(ask(new HandOffQuestion()).figures())
                 .hasSize(6)
                 .allSatisfy(figure -> assertThat(figure.value()).isPositive());
     }
 
     @Test
-    void renewalsAreCounted() {
+    void countsRenewals() {
         QuestionResult answer = ask(new RenewalQuestion());
 
-        // how late and how many at a time is the machine's affair
+        // The bounds are wide, because lateness and batch sizes depend on the machine.
         assertThat(answer.values().get(Key.RENEW_CALLS_PER_100_LEASES)).isBetween(0.1, 100.0);
         assertThat(answer.values().get(Key.RENEW_LATE)).isBetween(0.0, (double) LEASES);
         assertThat(answer.values().get(Key.HEAP_BYTES_PER_LEASE)).isPositive();
     }
 
     @Test
-    void nothingIsLeftOfCancelledAcquires() {
+    void findsNoLeakAfterCancelledAcquires() {
         QuestionResult answer = ask(new CancelQuestion());
 
         assertThat(answer.values().get(Key.CANCEL_LEAKS))
@@ -251,7 +259,7 @@ class SmokeTest {
     }
 
     /**
-     * Measures only the subjects that the ratios need. No lease expires during the test: one that ends was released.
+     * Measures only the subjects that the ratios need. No lease expires during the test, so only a release ends it.
      */
     private static SpeedPlan tiny(int rounds) {
         return new SpeedPlan(

@@ -22,7 +22,7 @@ class SpeedReportTest {
             List.of());
 
     @Test
-    void theJsonHasEveryKeyInOrder() {
+    void writesAllKeysInOrderAsJson() {
         assertThat(report.json()).doesNotContain("\n");
         JsonNode json = JsonMapper.shared().readTree(report.json());
         assertThat(json.propertyNames())
@@ -32,25 +32,25 @@ class SpeedReportTest {
     }
 
     @Test
-    void theTableHasEveryGoalAndADashForWhoCannotAnswer() {
+    void showsGoalsAndADashForAMissingFigure() {
         assertThat(report.markdown())
                 .contains("Run: quick. Redis 0. Java ")
                 .contains("(`free1_vs_bare`) | at least 0.9 | 1.23 | yes |")
                 .contains("(`cancel_leaks`) | at most 0 | 1.23 | **no** |")
                 .contains("| Measurement | Unit | ours | theirs |")
                 .contains("| slow | cycles/s | 1,235 | 2.50 |\n| fast | cycles/s | - | 7 |")
-                .contains("Who was left out.");
+                .contains("A subject was left out.");
     }
 
     @Test
-    void aBusyMachineIsTold() {
+    void warnsOfABusyMachine() {
         assertThat(new Machine("", 2, 0.1)).asString().doesNotContain("busy");
         assertThat(new Machine("", 2, -1)).asString().doesNotContain("busy");
         assertThat(new Machine("", 2, 0.52)).asString().contains("busy", "52 %");
     }
 
     @Test
-    void chartsAreDrawnForEveryUnit(@TempDir Path directory) {
+    void drawsAChartForEachUnit(@TempDir Path directory) {
         report.write(directory);
 
         assertThat(directory.resolve("results.md")).hasContent(report.markdown());
@@ -65,7 +65,7 @@ class SpeedReportTest {
                 .figure("slow", "cycles/s", "theirs", 2.5)
                 .figure("fast", "cycles/s", "theirs", 7)
                 .figure("memory", "bytes", "ours", 1)
-                .note("Who was left out.");
+                .note("A subject was left out.");
         question.keys().forEach(key -> answer.value(key, 1.2346));
         return answer.build();
     }

@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,29 +26,28 @@ class SpeedRunTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     @ParameterizedTest(name = "{0}")
-    @DisplayName("What cannot be done is said in one sentence, with exit code 2")
     @CsvSource(
             delimiter = '|',
             value = {
                 "--bogus | Unknown option: '--bogus'. See benchmarks/speed/run --help.",
                 "more | Unmatched argument at index 0: 'more'. See benchmarks/speed/run --help.",
                 "--only | Missing required parameter",
-                "--only=speed | Unknown benchmark 'speed'; choose one of renewal, free-cycle, hot-key, hand-off, waiting,",
+                "--only=speed | Unknown benchmark 'speed'; choose one of sale, renewal, sale-delayed, sale-counts,",
                 "--results | Missing required parameter"
             })
-    void wrongOptions(String option, String sentence) {
+    void rejectsInvalidOptionsInOneLine(String option, String sentence) {
         assertRefused(run(option), sentence);
     }
 
     @Test
-    void aFileIsNoDirectoryForResults(@TempDir Path directory) throws IOException {
+    void rejectsAFileAsTheResultsDirectory(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
 
         assertRefused(run("--quick", "--results=" + file), "Cannot create the results directory " + file + ": ");
     }
 
     @Test
-    void helpIsNoError() {
+    void printsHelpAndSucceeds() {
         assertThat(run("--help")).isZero();
         assertThat(err.toString(StandardCharsets.UTF_8)).isEmpty();
         assertThat(out.toString(StandardCharsets.UTF_8))
@@ -64,7 +62,7 @@ class SpeedRunTest {
     }
 
     @Test
-    void theQuestionsAnswerEveryKeyOnce() {
+    void assignsEachKeyToOneQuestion() {
         List<Key> keys = SpeedRun.QUESTIONS.stream()
                 .flatMap(question -> question.keys().stream())
                 .toList();
@@ -73,7 +71,7 @@ class SpeedRunTest {
     }
 
     @Test
-    void aFailedBenchmarkKeepsTheResultsOfTheOthers(@TempDir Path directory) {
+    void keepsOtherResultsWhenABenchmarkFails(@TempDir Path directory) {
         List<Question> questions = List.of(
                 new Scripted("first", Set.of(Key.CANCEL_LEAKS), false),
                 new Scripted("second", Set.of(Key.PERMITS_BYTES), true),

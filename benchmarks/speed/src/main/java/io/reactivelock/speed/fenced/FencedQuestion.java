@@ -12,6 +12,7 @@ import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.RoundTrip;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.testservers.PostgresServer;

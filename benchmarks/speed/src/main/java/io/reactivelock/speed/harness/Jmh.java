@@ -15,6 +15,7 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * The JMH runner. Each subject of a benchmark gets its own JVM, which warms up once and runs all workloads of the
  * subject. The JVMs take turns of one short JMH iteration, so that a change in the machine's speed affects all alike.
+ * Subjects that implement {@link JvmSharing} take the same turns in the JVM of their group.
  */
 public final class Jmh {
     /** The system property with the address for {@link #server()}. */
@@ -72,18 +73,26 @@ public final class Jmh {
         Map<Enum<?>, List<JmhJob>> jobs = new LinkedHashMap<>();
         for (Workload workload : workloads) {
             for (Enum<?> subject : workload.subjects()) {
-                jobs.computeIfAbsent(subject, first -> new ArrayList<>()).add(job(workload, subject));
+                jobs.computeIfAbsent(jvm(subject), first -> new ArrayList<>()).add(job(workload, subject));
             }
         }
-        for (Map.Entry<Enum<?>, List<JmhJob>> subject : jobs.entrySet()) {
-            jvms.put(subject.getKey(), new SubjectJvm(subject.getValue(), file(subject.getKey() + ".log")));
+        for (Map.Entry<Enum<?>, List<JmhJob>> jvm : jobs.entrySet()) {
+            jvms.put(jvm.getKey(), new SubjectJvm(jvm.getValue(), file(jvm.getKey() + ".log")));
         }
+    }
+
+    private static Enum<?> jvm(Enum<?> subject) {
+        return subject instanceof JvmSharing sharing ? sharing.jvm() : subject;
+    }
+
+    private static String jobName(Workload workload, Enum<?> subject) {
+        return workload.method() + "-" + subject;
     }
 
     private JmhJob job(Workload workload, Enum<?> subject) {
         SpeedPlan plan = bench.plan();
         return new JmhJob(
-                workload.method(),
+                jobName(workload, subject),
                 benchmark.getName() + "." + workload.method(),
                 Map.of(parameter, subject.name()),
                 workload.server(),
@@ -91,7 +100,7 @@ public final class Jmh {
                 new JmhJob.Iterations(
                         plan.rounds() * plan.turns() + CLOSING_TURNS,
                         plan.turn().toMillis()),
-                file(workload.method() + "-" + subject).toString());
+                file(jobName(workload, subject)).toString());
     }
 
     private void play() throws IOException {
@@ -111,7 +120,7 @@ public final class Jmh {
                     Collections.reverse(order);
                 }
                 for (Enum<?> subject : order) {
-                    Objects.requireNonNull(jvms.get(subject)).takeTurn(workload.method());
+                    Objects.requireNonNull(jvms.get(jvm(subject))).takeTurn(jobName(workload, subject));
                 }
             }
             reversed = !reversed;

@@ -7,6 +7,28 @@ import java.util.stream.Collectors;
 
 /** The values of a run that have a goal. Their names in lower case are the keys of the JSON object. */
 public enum Key {
+    SALE_REACTOR_LONE("Sale with Reactor, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 1.1),
+    SALE_REACTOR_ITEMS("Sale with Reactor, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 1.1),
+    SALE_REACTOR_HOT("Sale with Reactor, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1.5),
+    SALE_VERTX_LONE("Sale with Vert.x, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 1.1),
+    SALE_VERTX_ITEMS("Sale with Vert.x, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 1.1),
+    SALE_VERTX_HOT("Sale with Vert.x, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1.5),
+    SALE_SPRING_LONE("Sale with `@Locked`, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 1),
+    SALE_SPRING_ITEMS("Sale with `@Locked`, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 1),
+    SALE_SPRING_HOT("Sale with `@Locked`, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1.3),
+    SALE_JPA_LONE("Sale with JPA, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 1),
+    SALE_JPA_ITEMS("Sale with JPA, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 1),
+    SALE_JPA_HOT("Sale with JPA, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1.3),
+    SALE_SAME_DATABASE_LONE(
+            "Sale with locks in PostgreSQL, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
+    SALE_SAME_DATABASE_ITEMS(
+            "Sale with locks in PostgreSQL, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
+    SALE_SAME_DATABASE_HOT(
+            "Sale with locks in PostgreSQL, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1),
+    SALE_DELAYED_ROUND_TRIP("Sale with network delay: milliseconds of a round trip to PostgreSQL", Goal.STATED, 0),
+    SALE_POSTGRES_ROUND_TRIPS("Sale with Reactor: round trips to PostgreSQL", Goal.STATED, 0),
+    SALE_REDIS_ROUND_TRIPS("Sale with Reactor: round trips to Redis", Goal.STATED, 0),
+    SALE_WAL_SYNCS("Sale with Reactor: commits that wait for the disk", Goal.STATED, 0),
     FREE1_VS_BARE("Uncontended lock, 1 in flight: throughput relative to bare Lettuce", Goal.AT_LEAST, 0.9),
     FREE1_VS_REDISSON("Uncontended lock, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 1.6),
     FREE64_VS_BARE("Uncontended lock, 64 in flight: throughput relative to bare Lettuce", Goal.AT_LEAST, 2.0),
@@ -255,6 +277,9 @@ public enum Key {
 
     /** The keys that other load on the machine barely affects. */
     private static final Set<Key> STEADY = EnumSet.of(
+            SALE_POSTGRES_ROUND_TRIPS,
+            SALE_REDIS_ROUND_TRIPS,
+            SALE_WAL_SYNCS,
             HOT_REMOTE_EVALSHA_PER_HANDOFF,
             HOT_REMOTE_FAIRNESS,
             RENEW_CALLS_PER_100_LEASES,

@@ -13,7 +13,7 @@ import java.util.function.ToDoubleFunction;
  * @param question the question
  * @param figures the measured numbers, in the order of the table
  * @param values the value of each key of the question
- * @param notes sentences for the reader: which subjects were left out and why, what the numbers count
+ * @param notes sentences for the reader: the omitted subjects and the meaning of the numbers
  */
 public record QuestionResult(Question question, List<Figure> figures, Map<Key, Double> values, List<String> notes) {
     /** Copies the collections and rejects a result whose keys differ from the keys of its question. */

@@ -49,7 +49,7 @@ public record SpeedPlan(
             10_000,
             Duration.ofSeconds(2));
 
-    /** The full run, which finishes within 40 minutes on two cores. Redisson is its only peer. */
+    /** The full run, which finishes within an hour on two cores. Redisson is its only peer. */
     public static final SpeedPlan FULL = new SpeedPlan(
             "full",
             List.of(Subject.REDISSON),

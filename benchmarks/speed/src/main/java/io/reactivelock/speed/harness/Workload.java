@@ -7,7 +7,7 @@ import java.util.Objects;
 /**
  * A benchmark method on one server, and the subjects that run it.
  *
- * @param method the benchmark method. Each workload needs its own, because JMH keeps one state per method and JVM.
+ * @param method the benchmark method. Each workload needs its own, because it names the file with the results.
  * @param server the address for {@link Jmh#server()}
  * @param subjects the values of the JMH parameter that selects the subject
  * @param warmUps the length of each subject's warm-up, in multiples of {@link SpeedPlan#warmUp()}. The workloads of a

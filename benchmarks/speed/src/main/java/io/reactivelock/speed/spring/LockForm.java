@@ -137,8 +137,8 @@ public enum LockForm {
     }
 
     /** Starts an observation with as many key values as a lock observation has. */
-    private static Observation observation(String what, String name, ObservationRegistry registry) {
-        return Observation.createNotStarted(what, registry)
+    private static Observation observation(String phase, String name, ObservationRegistry registry) {
+        return Observation.createNotStarted(phase, registry)
                 .lowCardinalityKeyValue("lock", "free")
                 .lowCardinalityKeyValue("outcome", "unknown")
                 .highCardinalityKeyValue("lock.name", name)

@@ -14,7 +14,7 @@ import reactor.core.publisher.Mono;
  * thread would otherwise both own the lock. No lease time is passed, so the watchdog renews the lock, as Reactive Lock
  * does.
  */
-final class Redisson implements MeasuredLock {
+public final class Redisson implements MeasuredLock {
     private static final long RENEWED = -1;
 
     @FunctionalInterface
@@ -28,12 +28,17 @@ final class Redisson implements MeasuredLock {
     private final AtomicLong threads = new AtomicLong();
 
     private Redisson(String uri, Duration leaseTime, Kind kind) {
+        this.client = client(uri, leaseTime);
+        this.reactive = client.reactive();
+        this.kind = kind;
+    }
+
+    /** Connects a client whose watchdog renews each lock for the given lease time. */
+    public static RedissonClient client(String uri, Duration leaseTime) {
         Config config = new Config();
         config.setLockWatchdogTimeout(leaseTime.toMillis());
         config.useSingleServer().setAddress(uri);
-        this.client = org.redisson.Redisson.create(config);
-        this.reactive = client.reactive();
-        this.kind = kind;
+        return org.redisson.Redisson.create(config);
     }
 
     static Redisson plain(String uri, Duration leaseTime) {

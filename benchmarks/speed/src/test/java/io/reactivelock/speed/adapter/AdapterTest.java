@@ -6,12 +6,10 @@ import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.testservers.RedisServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-@DisplayName("Through every adapter, locks are taken and given back")
 @Tag("nightly")
 class AdapterTest {
     private static RedisServer server;
@@ -28,7 +26,7 @@ class AdapterTest {
 
     @ParameterizedTest
     @EnumSource
-    void takesAndGivesBack(Adapter adapter) {
+    void acquiresAndReleasesLocks(Adapter adapter) {
         try (RedisStats redis = new RedisStats(server.uri())) {
             long before = redis.scriptCalls();
             try (Cycles cycles = adapter.open(server.uri())) {

@@ -30,7 +30,7 @@ class QuestionResultTest {
     };
 
     @Test
-    void aKeyThatWasNotMeasuredIsAnError() {
+    void rejectsAResultWithAMissingKey() {
         assertThatThrownBy(() -> new QuestionResult.Builder(QUESTION)
                         .value(Key.RENEW_LATE, 0)
                         .build())
@@ -39,14 +39,14 @@ class QuestionResultTest {
     }
 
     @Test
-    void aValueThatIsNoNumberIsAnError() {
+    void rejectsAValueThatIsNotFinite() {
         assertThatThrownBy(() -> new QuestionResult.Builder(QUESTION).value(Key.RENEW_LATE, Double.NaN))
                 .isInstanceOf(BenchmarkException.class)
                 .hasMessageContaining("renew_late");
     }
 
     @Test
-    void goalsAreBoundsInTheirDirection() {
+    void treatsGoalsAsInclusiveBounds() {
         assertThat(Key.FREE1_VS_BARE.isReached(0.9)).isTrue();
         assertThat(Key.FREE1_VS_BARE.isReached(0.89)).isFalse();
         assertThat(Key.CANCEL_LEAKS.isReached(0)).isTrue();

@@ -34,7 +34,7 @@ class ScoresTest {
     }
 
     @Test
-    void aMetricThatJmhDidNotReportIsAnError() {
+    void rejectsAMetricThatJmhDidNotReport() {
         assertThatThrownBy(() -> scores.of(REDISSON, CpuProfiler.SERVER))
                 .isInstanceOf(BenchmarkException.class)
                 .hasMessageContaining("cpu.server");

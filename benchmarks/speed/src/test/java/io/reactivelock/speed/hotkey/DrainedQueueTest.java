@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 @Tag("nightly")
 class DrainedQueueTest {
     /**
-     * One call hands over, and another one may extend. On a busy machine some waiters ask late, and the heartbeats that are taken off are
-     * not quite as many as there were.
+     * One call hands the lock over, and another may extend it. The bounds are wide because waiters on a busy machine
+     * send their heartbeats late, so the subtracted number is an estimate.
      */
     @Test
-    void aHandOffIsAFewScriptCallsHoweverManyWait() {
+    void handOffNeedsFewScriptCallsWithManyWaiters() {
         try (RedisServer server = RedisServer.start()) {
             assertThat(DrainedQueue.scriptCallsPerHandOff(Subject.REACTIVE_LOCK, server.uri()))
                     .isBetween(0.5, 4.0);

@@ -10,7 +10,6 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -19,11 +18,11 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-@DisplayName("What the benchmarks take for a lock is one")
+/** Checks that each subject is a real lock, because a broken one would look fast. */
 @Tag("long")
 @Tag("nightly")
 class SubjectTest {
-    /** Outlasts the test, so that nobody loses a lock because the machine is busy. */
+    /** Outlasts the test, so that no client loses a lock because the machine is busy. */
     private static final Duration LEASE_TIME = Duration.ofMinutes(10);
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -44,7 +43,7 @@ class SubjectTest {
     }
 
     @AfterEach
-    void onlyOurOwnConnectionIsLeft() {
+    void awaitClosedConnections() {
         Mono.fromSupplier(SubjectTest::connections)
                 .filter(left -> left == 1)
                 .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(10)))
@@ -53,9 +52,9 @@ class SubjectTest {
 
     @ParameterizedTest
     @EnumSource
-    void takesAndGivesBack(Subject subject) {
+    void acquiresAndReleasesLocks(Subject subject) {
         try (MeasuredLock locks = subject.open(server.uri(), LEASE_TIME)) {
-            // One cycle a name at a time: some subjects can only try.
+            // Each name has one cycle at a time, because some subjects cannot wait.
             Flux.range(0, 20)
                     .flatMap(i -> locks.cycle("name:" + i).repeat(9), 10)
                     .then()
@@ -66,7 +65,7 @@ class SubjectTest {
 
     @ParameterizedTest
     @EnumSource
-    void excludes(Subject subject) {
+    void excludesASecondClient(Subject subject) {
         try (MeasuredLock first = subject.open(server.uri(), LEASE_TIME);
                 MeasuredLock second = subject.open(server.uri(), LEASE_TIME)) {
             HeldLock held = acquired(first, "taken:" + subject);
@@ -81,7 +80,7 @@ class SubjectTest {
     @EnumSource(
             mode = Mode.EXCLUDE,
             names = {"BARE_LETTUCE", "SHEDLOCK"})
-    void waits(Subject subject) {
+    void grantsAWaiterTheReleasedLock(Subject subject) {
         try (MeasuredLock first = subject.open(server.uri(), LEASE_TIME);
                 MeasuredLock second = subject.open(server.uri(), LEASE_TIME)) {
             HeldLock held = acquired(first, "wanted:" + subject);
@@ -98,8 +97,7 @@ class SubjectTest {
 
     @ParameterizedTest
     @EnumSource(names = {"BARE_LETTUCE", "REACTIVE_LOCK", "REDISSON"})
-    @DisplayName("a release of a lock that is gone is an error, for else a broken run would be a fast one")
-    void noticesThatTheLockIsGone(Subject subject) {
+    void failsTheReleaseOfALostLock(Subject subject) {
         try (MeasuredLock locks = subject.open(server.uri(), LEASE_TIME)) {
             HeldLock held = acquired(locks, "gone:" + subject);
             redis.flush();

@@ -15,7 +15,7 @@ class WaitersTest {
     private static final Duration LEASE_TIME = Duration.ofSeconds(12);
 
     @Test
-    void waitersOnOneServerAreMeasured() {
+    void measuresWaitersOnOneServer() {
         try (RedisServer server = RedisServer.start();
                 RedisStats redis = new RedisStats(server.uri())) {
             SilentWaiters measured = SilentWaiters.measure(server.uri(), WAITERS, LEASE_TIME, redis);
@@ -26,7 +26,7 @@ class WaitersTest {
     }
 
     @Test
-    void callsOfWaitersInAClusterAreCounted() {
+    void countsTheCallsOfWaitersInACluster() {
         assertThat(ClusterWaiters.callsPerSecond(WAITERS, LEASE_TIME)).isPositive();
     }
 }

@@ -1,21 +1,20 @@
-package io.reactivelock.speed.fenced;
+package io.reactivelock.speed.harness;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
-import io.reactivelock.speed.harness.Ratios;
 import java.util.Objects;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The time of a query that does no work. A proxy's timer is not exact, so its real delay must be measured. */
-final class RoundTrip {
+public final class RoundTrip {
     private static final int WARM_UP = 2_000;
     private static final int TIMED = 1_000;
 
     private RoundTrip() {}
 
     /** Returns the median time of {@code SELECT 1} in milliseconds. */
-    static double millis(String url) {
+    public static double millis(String url) {
         return Ratios.median(Objects.requireNonNull(Flux.usingWhen(
                         ConnectionFactories.get(url).create(),
                         connection -> Flux.range(0, WARM_UP + TIMED).concatMap(i -> time(connection)),

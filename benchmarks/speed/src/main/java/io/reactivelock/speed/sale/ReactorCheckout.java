@@ -1,0 +1,109 @@
+package io.reactivelock.speed.sale;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Result;
+import io.reactivelock.LockClient;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.postgresql.PostgresLockBackend;
+import io.reactivelock.redis.RedisLockBackend;
+import io.reactivelock.speed.subject.MeasuredLock;
+import io.reactivelock.speed.subject.MeasuredLock.HeldLock;
+import io.reactivelock.speed.subject.Subject;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Sales with Reactor on R2DBC.
+ *
+ * @param pool the pool, which closes with this checkout
+ * @param sale sells an item, and emits one value as its confirmation
+ * @param closeLocks closes the lock client
+ */
+record ReactorCheckout(ConnectionPool pool, IntFunction<Mono<?>> sale, Runnable closeLocks) implements Checkout {
+    static Checkout redisson(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        MeasuredLock locks = Subject.REDISSON.open(servers.redis(), Subject.LEASE_TIME);
+        return new ReactorCheckout(pool, item -> locked(locks, item, transaction(pool, item)), locks::close);
+    }
+
+    static Checkout unfenced(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        LockClient locks = inRedis(servers);
+        return of(pool, locks, item -> locks.withLock(Items.request(item), lease -> transaction(pool, item)));
+    }
+
+    static Checkout twoCalls(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        LockClient locks = inRedis(servers);
+        R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
+        return of(
+                pool,
+                locks,
+                item -> guard.withLock(locks, Items.request(item), lease -> guard.write(tx -> sell(tx, item))));
+    }
+
+    static Checkout lockAndWrite(Servers servers) {
+        return oneCall(servers.r2dbcPool(), inRedis(servers));
+    }
+
+    static Checkout sameDatabase(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        return oneCall(pool, LockClient.create(PostgresLockBackend.create(pool)));
+    }
+
+    private static Checkout oneCall(ConnectionPool pool, LockClient locks) {
+        R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
+        return of(pool, locks, item -> guard.lockAndWrite(locks, Items.request(item), tx -> sell(tx, item)));
+    }
+
+    private static Checkout of(ConnectionPool pool, LockClient locks, IntFunction<Mono<?>> sale) {
+        return new ReactorCheckout(pool, sale, () -> locks.close().block());
+    }
+
+    private static LockClient inRedis(Servers servers) {
+        return LockClient.create(RedisLockBackend.create(servers.redis()));
+    }
+
+    static Mono<Long> locked(MeasuredLock locks, int item, Mono<Long> work) {
+        return Mono.usingWhen(locks.acquire(Items.lockName(item)), held -> work, HeldLock::release);
+    }
+
+    private static Mono<Long> transaction(ConnectionPool pool, int item) {
+        return Mono.usingWhen(
+                pool.create(),
+                tx -> Mono.from(tx.beginTransaction()).then(sell(tx, item)).delayUntil(rows -> tx.commitTransaction()),
+                Connection::close);
+    }
+
+    private static Mono<Long> sell(Connection tx, int item) {
+        return Flux.defer(() -> tx.createStatement(Items.READ).bind(0, item).execute())
+                .concatMap(result -> result.map(row -> Objects.requireNonNull(row.get(0, Long.class))))
+                .single()
+                .flatMapMany(stock -> tx.createStatement(Items.WRITE)
+                        .bind(0, stock - 1)
+                        .bind(1, item)
+                        .execute())
+                .concatMap(Result::getRowsUpdated)
+                .single();
+    }
+
+    @Override
+    public long sell(List<Integer> buyers, BooleanSupplier another) {
+        return Objects.requireNonNull(Flux.fromIterable(buyers)
+                .filter(item -> another.getAsBoolean())
+                .flatMap(item -> Mono.defer(() -> sale.apply(item)).repeat(another))
+                .count()
+                .block());
+    }
+
+    @Override
+    public void close() {
+        closeLocks.run();
+        pool.close().block();
+    }
+}

@@ -1,0 +1,62 @@
+package io.reactivelock.speed.sale;
+
+import io.reactivelock.speed.harness.JvmSharing;
+import java.util.function.Function;
+
+/** The subjects of a sale. The forms of one stack share a JVM, and the stack's form with Redisson is their baseline. */
+public enum SaleForm implements JvmSharing {
+    REACTOR_REDISSON(Stack.REACTOR, "Reactor, Redisson", ReactorCheckout::redisson),
+    REACTOR(Stack.REACTOR, "Reactor, lockAndWrite", ReactorCheckout::lockAndWrite),
+    TWO_CALLS(Stack.REACTOR, "Reactor, withLock and write", ReactorCheckout::twoCalls),
+    UNFENCED(Stack.REACTOR, "Reactor, no guard", ReactorCheckout::unfenced),
+    SAME_DATABASE(Stack.REACTOR, "Reactor, locks in PostgreSQL", ReactorCheckout::sameDatabase),
+    VERTX_REDISSON(Stack.VERTX, "Vert.x, Redisson", VertxCheckout::redisson),
+    VERTX(Stack.VERTX, "Vert.x, lockAndWrite", VertxCheckout::lockAndWrite),
+    SPRING_REDISSON(Stack.SPRING, "Spring, Redisson", SpringCheckouts::redisson),
+    SPRING(Stack.SPRING, "Spring, @Locked", SpringCheckouts::locked),
+    JPA_REDISSON(Stack.JPA, "JPA, Redisson", JpaCheckout::redisson),
+    JPA(Stack.JPA, "JPA, fenced DataSource", JpaCheckout::fenced);
+
+    private enum Stack {
+        REACTOR,
+        VERTX,
+        SPRING,
+        JPA
+    }
+
+    private final Stack stack;
+    private final String title;
+
+    @SuppressWarnings("ImmutableEnumChecker") // references to static methods
+    private final Function<Servers, Checkout> open;
+
+    SaleForm(Stack stack, String title, Function<Servers, Checkout> open) {
+        this.stack = stack;
+        this.title = title;
+        this.open = open;
+    }
+
+    @Override
+    public Enum<?> jvm() {
+        return stack;
+    }
+
+    /** Returns the column title in the report. */
+    public String title() {
+        return title;
+    }
+
+    /** Returns Redisson with an unfenced transaction on the same stack. */
+    SaleForm baseline() {
+        return switch (stack) {
+            case REACTOR -> REACTOR_REDISSON;
+            case VERTX -> VERTX_REDISSON;
+            case SPRING -> SPRING_REDISSON;
+            case JPA -> JPA_REDISSON;
+        };
+    }
+
+    Checkout open(Servers servers) {
+        return open.apply(servers);
+    }
+}

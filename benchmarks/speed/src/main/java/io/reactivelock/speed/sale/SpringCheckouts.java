@@ -1,0 +1,102 @@
+package io.reactivelock.speed.sale;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.redis.RedisLockBackend;
+import io.reactivelock.speed.subject.MeasuredLock;
+import io.reactivelock.speed.subject.Subject;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.client.FencingGuardAutoConfiguration;
+import io.reactivelock.spring.client.ReactiveLockAutoConfiguration;
+import io.reactivelock.spring.fenced.FencedAutoConfiguration;
+import io.reactivelock.spring.locked.LockedAutoConfiguration;
+import java.util.Objects;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.r2dbc.connection.R2dbcTransactionManager;
+import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import reactor.core.publisher.Mono;
+
+/** Sales in a {@code @Transactional} method on R2DBC. The context for Redisson has no bean of Reactive Lock. */
+final class SpringCheckouts {
+    private SpringCheckouts() {}
+
+    static Checkout redisson(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        MeasuredLock locks = Subject.REDISSON.open(servers.redis(), Subject.LEASE_TIME);
+        AnnotationConfigApplicationContext context = context(pool);
+        context.refresh();
+        Sales sales = context.getBean(Sales.class);
+        return new ReactorCheckout(pool, item -> ReactorCheckout.locked(locks, item, sales.sell(item)), () -> {
+            locks.close();
+            context.close();
+        });
+    }
+
+    static Checkout locked(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        AnnotationConfigApplicationContext context = context(pool);
+        context.registerBean(LockBackend.class, () -> RedisLockBackend.create(servers.redis()));
+        context.register(
+                ReactiveLockAutoConfiguration.class,
+                FencingGuardAutoConfiguration.class,
+                FencedAutoConfiguration.class,
+                LockedAutoConfiguration.class);
+        context.refresh();
+        Sales sales = context.getBean(Sales.class);
+        return new ReactorCheckout(pool, sales::lockAndSell, context::close);
+    }
+
+    private static AnnotationConfigApplicationContext context(ConnectionPool pool) {
+        AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+        context.registerBean(ConnectionPool.class, () -> pool);
+        context.register(Transactions.class, Sales.class);
+        return context;
+    }
+
+    /** The beans that Spring Boot defines for R2DBC. */
+    @Configuration(proxyBeanMethods = false)
+    @EnableTransactionManagement(proxyTargetClass = true)
+    static class Transactions {
+        @Bean
+        R2dbcTransactionManager transactionManager(ConnectionFactory pool) {
+            return new R2dbcTransactionManager(pool);
+        }
+
+        @Bean
+        DatabaseClient databaseClient(ConnectionFactory pool) {
+            return DatabaseClient.create(pool);
+        }
+    }
+
+    static class Sales {
+        private final DatabaseClient database;
+
+        Sales(DatabaseClient database) {
+            this.database = database;
+        }
+
+        @Locked(name = "item:#{#item}", fenced = Locked.Fencing.TRUE)
+        @Transactional
+        public Mono<Long> lockAndSell(int item) {
+            return sell(item);
+        }
+
+        @Transactional
+        public Mono<Long> sell(int item) {
+            return database.sql(Items.READ)
+                    .bind(0, item)
+                    .map(row -> Objects.requireNonNull(row.get(0, Long.class)))
+                    .one()
+                    .flatMap(stock -> database.sql(Items.WRITE)
+                            .bind(0, stock - 1)
+                            .bind(1, item)
+                            .fetch()
+                            .rowsUpdated());
+        }
+    }
+}
