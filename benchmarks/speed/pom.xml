@@ -20,7 +20,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- Spring Boot and the competitors depend on different versions of these libraries -->
+      <!-- Spring Boot, Hibernate and the competitors depend on different versions of these libraries -->
       <dependency>
         <groupId>org.springframework</groupId>
         <artifactId>spring-framework-bom</artifactId>
@@ -36,7 +36,12 @@
       <dependency>
         <groupId>net.bytebuddy</groupId>
         <artifactId>byte-buddy</artifactId>
-        <version>1.18.3</version>
+        <version>1.18.14</version>
+      </dependency>
+      <dependency>
+        <groupId>jakarta.xml.bind</groupId>
+        <artifactId>jakarta.xml.bind-api</artifactId>
+        <version>4.0.4</version>
       </dependency>
       <dependency>
         <groupId>org.apache.zookeeper</groupId>
