@@ -29,7 +29,8 @@ record JmhJob(
         Iterations warmUp,
         Iterations measurement,
         String files) {
-    private static final TimeValue HANGING = TimeValue.minutes(3);
+    /** JMH's timeout includes the wait for the turn, in which all other jobs run. */
+    private static final TimeValue HANGING = TimeValue.minutes(15);
 
     record Iterations(int count, long millis) {}
 

@@ -50,6 +50,7 @@ record VertxCheckout(Context context, IntFunction<Future<?>> sale, Runnable clos
     static Checkout lockAndWrite(Servers servers) {
         Vertx vertx = Vertx.vertx();
         VertxLockClient locks = VertxLockClient.create(vertx, RedisLockBackend.create(servers.redis()));
+        locks.connect().await();
         VertxFencingGuard guard = VertxFencingGuard.create(pool(vertx, servers));
         return new VertxCheckout(
                 vertx.getOrCreateContext(),

@@ -80,10 +80,10 @@ class ShopTest {
                 .hasMessage("UNFENCED confirmed 3 sales, but stored 2.");
     }
 
-    /** PostgreSQL gets BEGIN, SELECT, UPDATE and COMMIT, and Redis gets the lock and the unlock. */
+    /** PostgreSQL gets BEGIN, SELECT, UPDATE and COMMIT, and Redis gets the acquire and the release. */
     @Test
     void countsTheKnownCostsOfAnUnfencedSale() {
-        assertThat(SaleCounts.of(SaleForm.REACTOR_REDISSON, servers)).isEqualTo(new SaleCounts(4, 2, 1));
+        assertThat(SaleCounts.of(SaleForm.UNFENCED, servers)).isEqualTo(new SaleCounts(4, 2, 1));
     }
 
     /** The JDBC driver sends BEGIN together with the first statement. */
