@@ -35,6 +35,8 @@ public final class CountedSales {
     }
 
     private static void measure(SaleForm form, Servers servers) {
+        // The free space in a row's page decides how many old versions each statement visits.
+        servers.jdbc().execute("TRUNCATE item");
         try (Shop shop = new Shop(form, servers)) {
             shop.sellInSequence(WARM_UP);
             List<Integer> sessions = markSessions(servers);
