@@ -157,9 +157,10 @@ class SmokeTest {
 
         QuestionResult answer = ask(flavour == MySqlFlavour.MYSQL ? MySqlQuestion.mySql() : MySqlQuestion.mariaDb());
 
-        assertThat(answer.values()).hasSize(18);
+        assertThat(answer.values()).hasSize(20);
         assertThat(answer.figures())
                 .contains(new Figure("write", "statements", "unfenced", 1))
+                .contains(new Figure("write", "statements", "unfenced transaction", 3))
                 .filteredOn(figure -> figure.metric().equals("free cycle"))
                 .hasSize(3)
                 .allSatisfy(statements -> assertThat(statements.value()).isGreaterThanOrEqualTo(2));

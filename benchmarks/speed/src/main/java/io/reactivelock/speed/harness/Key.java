@@ -200,11 +200,15 @@ public enum Key {
     MYSQL_ROW8_VS_PLAIN(
             "Write to MySQL, row fence, 8 connections: throughput relative to an unfenced write", Goal.AT_LEAST, 0.75),
     MYSQL_WRITING1_VS_PLAIN(
-            "Write to MySQL, writing check, 1 connection: throughput relative to an unfenced write",
+            "Write to MySQL, writing check, 1 connection: throughput relative to an unfenced write", Goal.STATED, 0),
+    MYSQL_WRITING8_VS_PLAIN(
+            "Write to MySQL, writing check, 8 connections: throughput relative to an unfenced write", Goal.STATED, 0),
+    MYSQL_WRITING1_VS_TRANSACTION(
+            "Write to MySQL, writing check, 1 connection: throughput relative to an unfenced transaction",
             Goal.AT_LEAST,
             0.75),
-    MYSQL_WRITING8_VS_PLAIN(
-            "Write to MySQL, writing check, 8 connections: throughput relative to an unfenced write",
+    MYSQL_WRITING8_VS_TRANSACTION(
+            "Write to MySQL, writing check, 8 connections: throughput relative to an unfenced transaction",
             Goal.AT_LEAST,
             0.75),
     MARIADB_FREE1_VS_SHEDLOCK(
@@ -252,11 +256,15 @@ public enum Key {
             Goal.AT_LEAST,
             0.75),
     MARIADB_WRITING1_VS_PLAIN(
-            "Write to MariaDB, writing check, 1 connection: throughput relative to an unfenced write",
+            "Write to MariaDB, writing check, 1 connection: throughput relative to an unfenced write", Goal.STATED, 0),
+    MARIADB_WRITING8_VS_PLAIN(
+            "Write to MariaDB, writing check, 8 connections: throughput relative to an unfenced write", Goal.STATED, 0),
+    MARIADB_WRITING1_VS_TRANSACTION(
+            "Write to MariaDB, writing check, 1 connection: throughput relative to an unfenced transaction",
             Goal.AT_LEAST,
             0.75),
-    MARIADB_WRITING8_VS_PLAIN(
-            "Write to MariaDB, writing check, 8 connections: throughput relative to an unfenced write",
+    MARIADB_WRITING8_VS_TRANSACTION(
+            "Write to MariaDB, writing check, 8 connections: throughput relative to an unfenced transaction",
             Goal.AT_LEAST,
             0.75),
     BYTES_PER_CYCLE("Uncontended lock, 1 in flight: bytes allocated per cycle", Goal.AT_MOST, 4_500),

@@ -8,6 +8,7 @@ import static io.reactivelock.speed.mysql.MySqlLock.SPRING_INTEGRATION;
 import static io.reactivelock.speed.mysql.MySqlWriteForm.LOCKING;
 import static io.reactivelock.speed.mysql.MySqlWriteForm.PLAIN;
 import static io.reactivelock.speed.mysql.MySqlWriteForm.ROW;
+import static io.reactivelock.speed.mysql.MySqlWriteForm.TRANSACTION;
 import static io.reactivelock.speed.mysql.MySqlWriteForm.WRITING;
 
 import io.reactivelock.speed.handoff.HandOffRace;
@@ -185,7 +186,8 @@ public final class MySqlQuestion implements Question {
             forms.forEach(form -> answer.figure(metric, "writes/s", form.title(), scores.of(form)));
             answer.value(key("LOCKING" + inFlight + "_VS_PLAIN"), scores.ratio(LOCKING, PLAIN))
                     .value(key("ROW" + inFlight + "_VS_PLAIN"), scores.ratio(ROW, PLAIN))
-                    .value(key("WRITING" + inFlight + "_VS_PLAIN"), scores.ratio(WRITING, PLAIN));
+                    .value(key("WRITING" + inFlight + "_VS_PLAIN"), scores.ratio(WRITING, PLAIN))
+                    .value(key("WRITING" + inFlight + "_VS_TRANSACTION"), scores.ratio(WRITING, TRANSACTION));
             Scores onDisk = (inFlight == 1 ? oneOnDisk : eightOnDisk).in(measured);
             pair.forEach(form -> answer.figure(metric + ", fsync", "writes/s", form.title(), onDisk.of(form)));
             answer.value(key("LOCKING" + inFlight + "_FSYNC_VS_PLAIN"), onDisk.ratio(LOCKING, PLAIN));

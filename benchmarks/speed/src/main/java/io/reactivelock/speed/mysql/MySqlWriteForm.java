@@ -24,6 +24,8 @@ public enum MySqlWriteForm {
     LOCKING("locking check"),
     /** The statement through the guard's {@code update} for a row fence, which keeps the token in the row itself. */
     ROW("row fence"),
+    /** The statement between BEGIN and COMMIT. */
+    TRANSACTION("unfenced transaction"),
     /** The statement in a transaction of the guard's {@code write}, whose check writes the fence. */
     WRITING("writing check");
 
@@ -75,11 +77,19 @@ public enum MySqlWriteForm {
             case LOCKING -> row -> guard.update(resource(row), TOKEN, SQL, statement -> bind(statement, row));
             case ROW ->
                 row -> guard.update(IN_ROWS, String.valueOf(row), TOKEN, SQL, statement -> bind(statement, row));
+            case TRANSACTION ->
+                row -> Mono.usingWhen(pool.create(), connection -> inTransaction(connection, row), Connection::close);
             case WRITING -> row -> guard.write(resource(row), TOKEN, connection -> update(connection, row));
         };
         return (count, inFlight) -> Flux.range(0, count)
                 .flatMap(i -> write.apply(i % ROWS).filter(rows -> rows == 1).single(), inFlight)
                 .blockLast();
+    }
+
+    private static Mono<Long> inTransaction(Connection connection, int row) {
+        return Mono.from(connection.beginTransaction())
+                .then(Mono.defer(() -> update(connection, row)))
+                .delayUntil(rows -> connection.commitTransaction());
     }
 
     private static Mono<Long> update(Connection connection, int row) {
