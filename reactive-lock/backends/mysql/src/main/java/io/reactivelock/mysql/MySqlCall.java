@@ -32,7 +32,8 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
         implements BackendCall<T> {
     /**
      * Without this prefix, r2dbc-mariadb prepares each CALL on the server, and with {@code useServerPrepStmts} every
-     * statement. That pins the session in a proxy, and fails for some statements without parameters.
+     * statement. That pins the session in a proxy, and fails for some statements without parameters. And after one
+     * failed PREPARE on a connection, version 1.4.2 caches each later statement under the text of another.
      */
     private static final String UNPREPARED = "/*text*/ ";
 

@@ -1,5 +1,6 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
 import static io.reactivelock.mysql.MySqlFixture.command;
 import static io.reactivelock.mysql.MySqlFixture.fails;
 import static io.reactivelock.mysql.MySqlFixture.get;
@@ -7,10 +8,13 @@ import static io.reactivelock.mysql.MySqlFixture.holder;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static io.reactivelock.mysql.MySqlFixture.run;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.Result;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult.Busy;
@@ -26,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Sessions that the application has left in an unusual state. */
@@ -56,6 +61,28 @@ class MySqlSessionsTest {
 
         assertThat(fixture.query("SELECT COUNT(*) FROM orders FOR UPDATE")).isEqualTo("0");
         assertThat(fixture.query("SELECT COUNT(*) FROM reactive_lock")).isEqualTo("0");
+    }
+
+    @Test
+    @DisplayName("a failed PREPARE of the application, which mixes up the cache of r2dbc-mariadb, affects no lock")
+    void ignoresTheStatementCacheOfTheDriver() {
+        String url = fixture.database.r2dbcMariadbUrl() + "&useServerPrepStmts=true&connectTimeout=" + PATIENCE;
+        ConnectionPool pool = fixture.pool(ConnectionFactories.get(url), 1);
+        Flux<Long> failing = Flux.usingWhen(
+                pool.create(),
+                session -> Flux.from(session.createStatement("DELETE FROM missing WHERE id = ?")
+                                .bind(0, 1)
+                                .execute())
+                        .concatMap(Result::getRowsUpdated),
+                Connection::close);
+        assertThatThrownBy(() -> failing.blockLast(PATIENCE)).hasMessageContaining("missing");
+        MySqlLockBackend backend = fixture.own(MySqlLockBackend.create(pool));
+
+        for (int cycle = 0; cycle < 3; cycle++) {
+            Holder holder = holder();
+            assertThat(get(backend.tryAcquire(command("a", holder)))).isInstanceOf(Granted.class);
+            assertThat(get(backend.release("a", holder))).isTrue();
+        }
     }
 
     @Test
