@@ -22,7 +22,7 @@
   </modules>
 
   <properties>
-    <!-- nobody requires it -->
+    <!-- no module-info requires this name -->
     <module.name>io.reactivelock.unpublished</module.name>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -35,7 +35,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- where the R2DBC driver and the client of Vert.x meet -->
+      <!-- the R2DBC driver and the Vert.x client ask for different versions -->
       <dependency>
         <groupId>com.ongres.scram</groupId>
         <artifactId>scram-client</artifactId>

@@ -62,7 +62,7 @@
       <artifactId>r2dbc-mysql</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- brings what ZooKeeper's servers need -->
+    <!-- brings the libraries of the ZooKeeper servers -->
     <dependency>
       <groupId>org.apache.curator</groupId>
       <artifactId>curator-test</artifactId>
@@ -98,7 +98,7 @@
 
   <build>
     <plugins>
-      <!-- java -jar target/benchmarks-chaos-VERSION.jar runs, with the libraries in target/lib -->
+      <!-- makes the jar executable, with its libraries in target/lib -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -111,7 +111,7 @@
               <useUniqueVersions>false</useUniqueVersions>
             </manifest>
             <manifestEntries>
-              <!-- Netty loads its transport; JDK 24 and newer warn without this, older ones do not read it -->
+              <!-- Netty loads a native transport. JDK 24 and newer warn without this entry; older JDKs ignore it -->
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>

@@ -131,7 +131,7 @@
 
   <build>
     <plugins>
-      <!-- java -jar target/benchmarks-demo-VERSION.jar runs, with the libraries in target/lib -->
+      <!-- makes the jar executable, with its libraries in target/lib -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -144,7 +144,7 @@
               <useUniqueVersions>false</useUniqueVersions>
             </manifest>
             <manifestEntries>
-              <!-- Netty loads its transport; JDK 24 and newer warn without this, older ones do not read it -->
+              <!-- Netty loads a native transport. JDK 24 and newer warn without this entry; older JDKs ignore it -->
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>

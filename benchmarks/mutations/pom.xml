@@ -33,7 +33,7 @@
 
   <build>
     <plugins>
-      <!-- java -cp 'target/classes:target/lib/*' runs -->
+      <!-- copies the libraries for java -cp 'target/classes:target/lib/*' -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

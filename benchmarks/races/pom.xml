@@ -11,7 +11,7 @@
   <name>Benchmarks: races</name>
 
   <properties>
-    <!-- what jcstress generates is not marked as such -->
+    <!-- jcstress does not mark its code as generated -->
     <error-prone.module.args>-XepExcludedPaths:.*/generated-test-sources/.*</error-prone.module.args>
   </properties>
 
@@ -63,9 +63,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- jcstress writes what it saw into the directory that it runs in -->
+          <!-- jcstress writes its results into the working directory -->
           <workingDirectory>${project.build.directory}</workingDirectory>
-          <!-- and gives its JVMs the arguments of its own: none -->
+          <!-- jcstress passes its own JVM arguments on, so it gets none -->
           <argLine combine.self="override"/>
         </configuration>
       </plugin>

@@ -16,7 +16,7 @@
   </properties>
 
   <dependencies>
-    <!-- direct, so that it is as near as the older version that the user's driver brings -->
+    <!-- declared here, or the older version of the user's driver would win -->
     <dependency>
       <groupId>io.projectreactor</groupId>
       <artifactId>reactor-core</artifactId>

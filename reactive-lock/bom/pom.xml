@@ -249,14 +249,14 @@
 
   <build>
     <plugins>
-      <!-- with what it manages, which the other poms leave out, and without the libraries that its parent manages -->
+      <!-- keeps the BOM's own managed versions, and drops the libraries that the parent manages -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
         <configuration>
           <flattenMode>bom</flattenMode>
           <updatePomFile>true</updatePomFile>
-          <!-- the properties are those of the build, and differ with its options -->
+          <!-- the properties belong to the build, and vary with its options -->
           <pomElements>
             <properties>remove</properties>
           </pomElements>

@@ -42,7 +42,7 @@
         <artifactId>integration-tests-releases</artifactId>
         <version>${project.version}</version>
       </dependency>
-      <!-- where the R2DBC driver and the client of Vert.x meet -->
+      <!-- the R2DBC driver and the Vert.x client ask for different versions -->
       <dependency>
         <groupId>com.ongres.scram</groupId>
         <artifactId>scram-client</artifactId>

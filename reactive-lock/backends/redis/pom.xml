@@ -22,7 +22,7 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
     </dependency>
-    <!-- the versions of Netty that this build tests: Maven would give an application the oldest that some driver names -->
+    <!-- Pins the tested Netty version. Otherwise Maven may resolve an older one that a driver declares. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-common</artifactId>
@@ -77,7 +77,7 @@
   </dependencies>
 
   <profiles>
-    <!-- -Dlettuce.tested=VERSION: the classes as they are built, on another Lettuce, as a user has it who names one -->
+    <!-- -Dlettuce.tested=VERSION runs the compiled classes on another version of Lettuce. -->
     <profile>
       <id>lettuce</id>
       <activation>
@@ -91,7 +91,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <executions>
-              <!-- it says nothing of a Lettuce, and would run all that is named by -Dtest once more -->
+              <!-- The BlockHound tests do not depend on Lettuce's version, and -Dtest would run its tests twice. -->
               <execution>
                 <id>blocking-calls</id>
                 <phase>none</phase>

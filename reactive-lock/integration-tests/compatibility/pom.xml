@@ -13,7 +13,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- again, before Boot's own choice -->
+      <!-- imported again, ahead of Boot's version -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>

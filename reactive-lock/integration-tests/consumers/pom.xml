@@ -12,7 +12,7 @@
   <description>Projects of users, on the installed artifacts alone</description>
 
   <dependencies>
-    <!-- at run time, for the plugin installs nothing of the tests -->
+    <!-- runtime scope, because the invoker plugin installs no test dependencies -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
@@ -87,7 +87,7 @@
       <artifactId>slf4j-nop</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- every published artifact, to be installed for the projects; the tests themselves use none of them -->
+    <!-- every published artifact, installed for the user projects; the tests do not use them -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>

@@ -11,7 +11,7 @@
   <name>Integration tests: modules</name>
 
   <dependencies>
-    <!-- what a user asks for; it is put on the module path with all that it brings -->
+    <!-- the artifacts that the user's module requires; they go on the module path with their dependencies -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-redis</artifactId>
@@ -48,7 +48,7 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
     </dependency>
-    <!-- on the class path alone: few require these as modules, but names and packages are those of ours -->
+    <!-- only on the class path, for the checks of module names and packages -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-micrometer</artifactId>
@@ -419,7 +419,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
-          <!-- on jars, which come after what is called the test phase -->
+          <!-- the tests read jars, which exist only after the package phase -->
           <execution>
             <id>default-test</id>
             <phase>package</phase>

@@ -12,13 +12,13 @@
   <description>Compiles the examples of all pages, checks their links, and runs the consumers of docs/inbox.md</description>
 
   <properties>
-    <!-- Boot's choice -->
+    <!-- the version that Spring Boot manages -->
     <spring-integration.version>7.1.2</spring-integration.version>
   </properties>
 
   <dependencyManagement>
     <dependencies>
-      <!-- again, before Boot's own choice -->
+      <!-- imported again, ahead of Boot's version -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -49,7 +49,8 @@
     </dependencies>
   </dependencyManagement>
 
-  <!-- All published artifacts, and the libraries that a reader has beside them. The compatibility tests inherit them. -->
+  <!-- All published artifacts, and the libraries that a reader has beside them. The compatibility tests inherit
+       them. -->
   <dependencies>
     <dependency>
       <groupId>io.reactivelock</groupId>

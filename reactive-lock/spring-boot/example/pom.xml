@@ -71,7 +71,7 @@
 
   <build>
     <plugins>
-      <!-- java -jar target/reactive-lock-spring-boot-example-VERSION.jar runs, with the libraries in target/lib -->
+      <!-- makes the jar executable, with its libraries in target/lib -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -84,7 +84,7 @@
               <useUniqueVersions>false</useUniqueVersions>
             </manifest>
             <manifestEntries>
-              <!-- Netty loads its transport; JDK 24 and newer warn without this, older ones do not read it -->
+              <!-- Netty loads a native transport. JDK 24 and newer warn without this entry; older JDKs ignore it -->
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>

@@ -1,4 +1,4 @@
-/** A user's module: it names the library's by the names in their manifests. */
+/** A user's module: it requires our modules by the names in their manifests. */
 module user {
     requires io.reactivelock.core;
     requires io.reactivelock.redis;
@@ -16,6 +16,6 @@ module user {
     requires io.vertx.sql.client.pg;
     requires r2dbc.spi;
     requires reactor.core;
-    // a library without a module-info cannot ask for it: Lettuce
+    // Lettuce needs it, but has no module-info
     requires org.slf4j;
 }

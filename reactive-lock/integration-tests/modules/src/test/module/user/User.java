@@ -18,14 +18,14 @@ import io.vertx.sqlclient.Tuple;
 import io.r2dbc.spi.ConnectionFactories;
 import reactor.core.publisher.Mono;
 
-/** Takes a lock in each way, and writes by each guard, once. Arguments: the URI of a Redis; host, port, database, user, password. */
+/** Uses each lock client and each guard once. Arguments: the URI of Redis; host, port, database, user, password. */
 public final class User {
     private static final LockRequest REQUEST = LockRequest.of("modules");
 
     private User() {}
 
     public static void main(String[] args) {
-        // threads of the drivers would keep it alive
+        // the drivers' threads would keep the JVM alive
         Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> {
             e.printStackTrace();
             System.exit(1);

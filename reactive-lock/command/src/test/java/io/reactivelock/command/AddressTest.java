@@ -61,7 +61,7 @@ class AddressTest {
             mongodb://localhost/?tls=true&tlsInsecure=true               | require
             """)
     @DisplayName("has one mode of TLS for the spellings of all clients")
-    void readsMode(String url, String mode) {
+    void readsTheTlsModeInEveryClientsSpelling(String url, String mode) {
         assertThat(parse(url).tls().mode()).hasToString(mode);
     }
 
@@ -96,7 +96,7 @@ class AddressTest {
             postgres://u@localhost?target_session_attrs=standby   | locks need the primary
             """)
     @DisplayName("is refused with the cause if a part cannot be honoured")
-    void refuses(String url, String cause) {
+    void refusesAPartThatTheDriverCannotHonour(String url, String cause) {
         Call call = Call.main(Map.of("RLOCK_STORE", url), List.of("ls"));
 
         assertThat(call.code()).as(call.err()).isEqualTo(64);
@@ -105,7 +105,7 @@ class AddressTest {
 
     @Test
     @DisplayName("reaches Lettuce whole, also with a host name that java.net.URI rejects")
-    void translatesForRedis() {
+    void passesEveryPartToLettuce() {
         RedisURI uri = RedisDriver.uri(parse("REDIS://a+b^{c%40@redis_1:7000/3/?clientName=job;timeout=2s"));
 
         assertThat(List.of(uri.getHost(), uri.getPort(), uri.getDatabase(), uri.getClientName(), uri.getTimeout()))
@@ -116,7 +116,7 @@ class AddressTest {
 
     @Test
     @DisplayName("gives its TLS to each sentinel")
-    void translatesForSentinel() {
+    void passesTlsToEachSentinel() {
         RedisURI uri = RedisDriver.uri(parse("rediss-sentinel://localhost,[::1]:2#shop"));
 
         assertThat(uri.getSentinelMasterId()).isEqualTo("shop");
@@ -127,7 +127,7 @@ class AddressTest {
 
     @Test
     @DisplayName("reaches an R2DBC driver in that driver's names and units")
-    void translatesForSql() {
+    void translatesNamesAndUnitsForR2dbcDrivers() {
         ConnectionFactoryOptions options = SqlDriver.options(parse("r2dbc:pool:postgresql://u:a+b@localhost/shop/"
                 + "?application_name=job&connect_timeout=3&options=-c%20search_path=a%20--work-mem=1MB"));
 
@@ -140,7 +140,7 @@ class AddressTest {
     @ParameterizedTest
     @CsvSource({"rsa2048, RSA PRIVATE KEY", "ecp256, EC PRIVATE KEY", "ecp256, ENCRYPTED PRIVATE KEY"})
     @DisplayName("names a client's key in any format of OpenSSL")
-    void readsKeys(Algorithm algorithm, String label, @TempDir Path folder) throws Exception {
+    void readsAClientKeyInEveryOpenSslFormat(Algorithm algorithm, String label, @TempDir Path folder) throws Exception {
         X509Bundle client = Authority.named("client")
                 .algorithm(algorithm)
                 .setIsCertificateAuthority(true)

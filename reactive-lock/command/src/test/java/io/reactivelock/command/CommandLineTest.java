@@ -56,7 +56,7 @@ class CommandLineTest {
             init --store zookeeper://h --prefix p         | only Redis and etcd have a key prefix
             """)
     @DisplayName("ends with 64 and the rule for a wrong call")
-    void refusesWrongCalls(String line, String rule) {
+    void refusesAWrongCallWithItsRule(String line, String rule) {
         Call call = call(line);
 
         assertThat(call.code()).isEqualTo(64);
@@ -66,7 +66,7 @@ class CommandLineTest {
 
     @Test
     @DisplayName("refuses a name that the JVM could not decode")
-    void refusesGarbledNames() {
+    void refusesANameThatTheJvmCouldNotDecode() {
         Call call = call("run M" + (char) 0xfffd + "ller true");
 
         assertThat(call.code()).isEqualTo(64);
@@ -86,7 +86,7 @@ class CommandLineTest {
                 "redis://:hunter2@h init"
             })
     @DisplayName("prints no password of a URL that it refuses")
-    void hidesPasswords(String line) {
+    void hidesThePasswordOfARefusedUrl(String line) {
         Call call = call(line);
 
         assertThat(call.code()).isEqualTo(64);
@@ -108,7 +108,7 @@ class CommandLineTest {
     @ParameterizedTest
     @ValueSource(strings = {"-w 2m", "-w2m", "--wait 120s", "--wait=120000ms", "-w 2m --"})
     @DisplayName("takes each form of an option, and none after the lock name")
-    void parsesOptions(String wait) {
+    void parsesOptionsOnlyBeforeTheLockName(String wait) {
         RunOptions options = options(wait + " job -- ls -n --wait -- x");
 
         assertThat(options.request().waitTime()).isEqualTo(Duration.ofMinutes(2));
@@ -118,7 +118,7 @@ class CommandLineTest {
 
     @Test
     @DisplayName("fits the default lease to --keep, and the default grace to --lease")
-    void fitsDefaults() {
+    void derivesTheDefaultLeaseAndGrace() {
         assertThat(options("--keep 1m job true").request().leaseTime()).isEqualTo(Duration.ofMinutes(1));
         assertThat(options("--keep 1s job true").request().leaseTime()).isEqualTo(Duration.ofSeconds(15));
         assertThat(options("--lease 6s job true").grace()).isEqualTo(Duration.ofSeconds(2));
@@ -127,13 +127,13 @@ class CommandLineTest {
     @ParameterizedTest
     @CsvSource({"--keep 5m, 5000", "--lease 1h, 5000", "--lease 1d, 86400"})
     @DisplayName("renews a long lease every 5 s, or as often as the client allows")
-    void capsRenewalInterval(String lease, long millis) {
+    void capsTheRenewalIntervalOfALongLease(String lease, long millis) {
         assertThat(options(lease + " job true").request().renewalInterval()).contains(Duration.ofMillis(millis));
     }
 
     @Test
     @DisplayName("has each option of run in its help and in the manual")
-    void helps() throws IOException {
+    void documentsEveryOptionOfRun() throws IOException {
         Call call = call("run --help");
         List<String> names = RunOptions.ALL.stream().map(Option::name).toList();
 
@@ -144,7 +144,7 @@ class CommandLineTest {
 
     @Test
     @DisplayName("shows control characters and marks of direction as code points")
-    void makesTextSafe() {
+    void showsInvisibleCharactersAsCodePoints() {
         assertThat(Terminal.safe("ä b" + (char) 0x1b + "[2J\n" + (char) 0x202e + (char) 0xa0))
                 .isEqualTo("ä b/u{001b}[2J/u{000a}/u{202e}/u{00a0}".replace('/', '\\'));
     }

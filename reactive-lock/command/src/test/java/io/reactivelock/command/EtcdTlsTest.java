@@ -27,7 +27,7 @@ class EtcdTlsTest extends TlsContract {
 
     @Test
     @DisplayName("takes the endpoints and the names of etcdctl")
-    void ownSpellings() {
+    void acceptsTheSpellingsOfEtcdctl() {
         String member = "https://localhost:" + server.port();
         connects(member + "," + member + "?cacert=" + files.file("ca.crt") + "&cert=" + files.file("client.crt")
                 + "&key=" + files.file("client.key"));

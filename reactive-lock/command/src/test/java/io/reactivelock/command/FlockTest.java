@@ -88,7 +88,7 @@ class FlockTest {
 
     @Test
     @DisplayName("have the same streams, descriptors, limits, variables and exit code")
-    void inheritance() throws IOException {
+    void passesTheSameEnvironmentAsFlock() throws IOException {
         String output = sameOutput(false, """
                 ulimit -S -n 512; umask 027; trap '' PIPE HUP
                 export JAVA_TOOL_OPTIONS=-XX:+UseG1GC JDK_JAVA_OPTIONS=--wrong _JAVA_OPTIONS=-Xms1g LC_ALL=
@@ -113,7 +113,7 @@ class FlockTest {
     @Test
     @Tag("nightly")
     @DisplayName("keep the lock for a compressor that outlives the job, and read nothing from a closed input")
-    void children() throws IOException {
+    void keepsTheLockForAChildThatOutlivesTheJob() throws IOException {
         String output = sameOutput(false, """
                 ulimit -S -n 512
                 $L sh -c 'head -c 4 2>/dev/null; ulimit -S -n' <&-
@@ -129,7 +129,7 @@ class FlockTest {
     @Tag("nightly")
     @CsvSource({"true", "false"})
     @DisplayName("stop the calling script at Ctrl-C")
-    void interrupt(boolean inTerminal) throws IOException {
+    void stopsTheCallingScriptAtCtrlC(boolean inTerminal) throws IOException {
         String job = "echo migrating; kill -s INT -- -$GROUP; exec sleep 100";
 
         assertThat(sameOutput(inTerminal, "$L sh job; echo deployed", job)).isEqualTo("migrating\n");
@@ -143,7 +143,7 @@ class FlockTest {
             false ~ kill -s TERM $PPID $! $(grep -ls "^PPid:.$PPID$" /proc/[0-9]*/status | cut -d/ -f3)
             """)
     @DisplayName("give one TERM to the job and its child, if it goes to the group or to each process of a service")
-    void termOnce(boolean inTerminal, String kill) throws IOException {
+    void deliversTermOnceToEachProcess(boolean inTerminal, String kill) throws IOException {
         String script = "trap : TERM; { $L sh job '" + kill + "'; } 2>/dev/null; flock lock true; cat child";
 
         assertThat(sameOutput(inTerminal, script, COUNTING_JOB)).isEqualTo("TERM\nTERM\n");
@@ -157,7 +157,7 @@ class FlockTest {
             a variable such as `a.b` ~ env a.b=1 $L printenv a.b >/dev/null ~ 0   ~ 1
             """)
     @DisplayName("differ as the manual's table says")
-    void differences(String row, String command, String underFlock, String underRlock) throws IOException {
+    void differsFromFlockOnlyAsDocumented(String row, String command, String underFlock, String underRlock) throws IOException {
         String script = "{ " + command + "; } 2>/dev/null; printf $?";
         String job = "trap 'exit 5' TERM; kill $PPID; while [ ! -s out ]; do sleep 0.1; done";
         Assumptions.assumeTrue(

@@ -80,7 +80,7 @@ class FuzzTest {
 
     @Test
     @DisplayName("a damaged address gives a driver's settings or a rule")
-    void damagedAddresses() {
+    void parsesOrRefusesADamagedAddress() {
         // An address that starts with @ would read a file.
         valueOrRule(() -> damagedUrl().replaceFirst("^@+", ""), url -> {
             Address address = Address.parse(url, "--store");
@@ -97,7 +97,7 @@ class FuzzTest {
 
     @Test
     @DisplayName("a written address reads back equal, and hides its password")
-    void writtenAddresses() {
+    void readsAWrittenAddressBackEqual() {
         for (int round = 0; round < ROUNDS; round++) {
             List<String> values = Stream.generate(this::text).limit(4).toList();
             List<String> written = values.stream()
@@ -122,7 +122,7 @@ class FuzzTest {
 
     @Test
     @DisplayName("a long run of any piece overflows no stack, and a longer one is refused")
-    void longAddresses() {
+    void parsesLongAddressesWithoutAStackOverflow() {
         for (String piece : Stream.concat(PIECES.stream(), Stream.of(",h", "&a=b", "%20-c%20a=b"))
                 .toList()) {
             for (String start : List.of("redis://h", "postgres://u@h/d?options=-ca=b", "x")) {
@@ -139,13 +139,13 @@ class FuzzTest {
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no /dev/zero")
     @DisplayName("an endless file is refused")
-    void endlessFile() {
+    void refusesAnEndlessFile() {
         assertThatThrownBy(() -> Address.parse("@/dev/zero", "--store")).hasMessageContaining("at most 8192");
     }
 
     @Test
     @DisplayName("any words give the options of a run or a rule")
-    void anyArguments() {
+    void parsesOrRefusesAnyArguments() {
         valueOrRule(
                 () -> Stream.concat(
                                 Stream.generate(() -> any(WORDS)).limit(random.nextInt(6)), Stream.of("job", "true"))
@@ -158,7 +158,7 @@ class FuzzTest {
 
     @Test
     @DisplayName("written arguments read back equal, in each form of an option")
-    void writtenArguments() {
+    void readsWrittenArgumentsBackEqual() {
         for (int round = 0; round < ROUNDS; round++) {
             Duration wait = Duration.ofMillis(1 + random.nextInt(999_999_999));
             String time = RunOptions.text(wait);

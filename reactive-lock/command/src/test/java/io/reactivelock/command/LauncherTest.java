@@ -66,7 +66,7 @@ class LauncherTest {
 
     @Test
     @DisplayName("passes arguments, streams and the locale on unchanged, through links and with cron's variables")
-    void isTransparent() throws IOException {
+    void passesArgumentsStreamsAndLocaleUnchanged() throws IOException {
         Files.createSymbolicLink(installation.home.resolve("absolute link"), installation.launcher);
         Path link = Files.createSymbolicLink(installation.home.resolve("relative link"), Path.of("absolute link"));
         Path job = Files.writeString(scene.folder.resolve("job"), """
@@ -100,7 +100,7 @@ class LauncherTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "3</dev/null"})
     @DisplayName("O8: leaves no process after kill -9, while the lock is still taken; also with a further descriptor")
-    void survivesKill(String descriptor) throws IOException {
+    void leavesNoProcessAfterAKill(String descriptor) throws IOException {
         List<String> command = Stream.concat(
                         Stream.of("sh", "-c", "exec \"$0\" \"$@\" " + descriptor, installation.launcher.toString()),
                         scene.run(BARE_ORPHAN + STUBBORN, "--lease", "10m").stream())
@@ -118,7 +118,7 @@ class LauncherTest {
     @Test
     @Tag("nightly")
     @DisplayName("O8: leaves no process when the lease of a stopped rlock ends")
-    void survivesStop() throws IOException {
+    void leavesNoProcessWhenTheLeaseEndsDuringAStop() throws IOException {
         Started rlock = installation.rlock(scene.run(BARE_ORPHAN + STUBBORN, "--lease", "10s"));
         scene.awaitStart();
         CompletableFuture<List<String>> survivors = scene.survivorsAtNextGrant();
@@ -152,7 +152,7 @@ class LauncherTest {
     @Tag("nightly")
     @CsvSource({"TERM, 143", "INT, 130", "HUP, 129", "USR1, 138", "USR2, 140"})
     @DisplayName("leaves the queue on a signal, and starts nothing")
-    void endsWaiting(String signal, int code) throws IOException {
+    void leavesTheQueueOnASignal(String signal, int code) throws IOException {
         Lease lease = scene.take();
         Started rlock = installation.rlock(scene.run("echo >started"));
         scene.awaitWaiters(1);
@@ -190,7 +190,7 @@ class LauncherTest {
     @Tag("nightly")
     @CsvSource({"/no/such/program, 127", "/etc/passwd, 126"})
     @DisplayName("has the shell's exit codes for a program that cannot start")
-    void reportsBadProgram(String program, int code) throws IOException {
+    void returnsTheShellsCodeIfTheProgramCannotStart(String program, int code) throws IOException {
         Started rlock = installation.rlock(List.of("run", scene.name, program));
 
         assertThat(rlock.code()).isEqualTo(code);
@@ -213,7 +213,7 @@ class LauncherTest {
     @Test
     @Tag("nightly")
     @DisplayName("leaves the terminal to the program, which gets Ctrl-C once")
-    void sharesTerminal() throws IOException {
+    void leavesTheTerminalToTheProgram() throws IOException {
         Started shell = inTerminal(
                 "trap 'echo >>got' INT; echo >>started; read -r line </dev/tty; echo $line >read; " + OBEDIENT
                         + "; sleep 1; exit 7",
@@ -234,7 +234,7 @@ class LauncherTest {
     @Test
     @Tag("nightly")
     @DisplayName("O8: leaves no process when the lease ends after Ctrl-Z")
-    void survivesCtrlZ() throws IOException {
+    void leavesNoProcessWhenTheLeaseEndsAfterCtrlZ() throws IOException {
         Started shell = inTerminal(STUBBORN, "--lease 10s");
         CompletableFuture<List<String>> survivors = scene.survivorsAtNextGrant();
 
@@ -248,7 +248,7 @@ class LauncherTest {
     @Test
     @Tag("nightly")
     @DisplayName("builds one class archive from concurrent first calls, and loads its classes from it")
-    void archivesClasses() throws IOException {
+    void buildsOneClassArchiveFromConcurrentCalls() throws IOException {
         Map<String, String> home = Map.of("HOME", scene.folder.toString(), "RLOCK_CACHE", "");
         List<String> call = List.of(installation.launcher.toString(), "run", scene.name, "true");
         Path cache = scene.folder.resolve(".cache/rlock");
@@ -276,7 +276,7 @@ class LauncherTest {
     @Test
     @Tag("nightly")
     @DisplayName("works without a writable cache")
-    void needsNoCache() throws IOException {
+    void worksWithoutAWritableCache() throws IOException {
         Path file = Files.createFile(scene.folder.resolve("file"));
 
         Started rlock = installation.start(

@@ -36,7 +36,7 @@ class MongoTlsTest extends TlsContract {
 
     @Test
     @DisplayName("has the same locks with and without TLS, and takes the names of mongosh")
-    void sharesLocks() {
+    void sharesLocksWithAndWithoutTls() {
         String secure = url(RIGHT_HOST) + "tls=true&tlsCAFile=" + files.file("ca.crt") + "&tlsCertificateKeyFile="
                 + files.file("client.pem");
         List<String> words = List.of("run", "-n", "--keep", "10m", "shared", "true");

@@ -44,13 +44,13 @@ abstract class MySqlTlsContract extends TlsContract {
 
     @Test
     @DisplayName("tunnel encrypts from the first byte, and checks a given authority")
-    void tunnel() throws IOException {
+    void tunnelModeEncryptsFromTheFirstByte() throws IOException {
         checksTunnel(flavour.name().toLowerCase(Locale.ROOT), "plain", database.port(), database.name());
     }
 
     @Test
     @DisplayName("takes the spellings of the mysql client")
-    void ownSpellings() {
+    void acceptsTheSpellingsOfTheMysqlClient() {
         connects(url(WRONG_HOST) + "ssl-mode=REQUIRED&ssl-cert=" + files.file("client.crt") + "&ssl-key="
                 + files.file("client.key"));
         refuses(url(RIGHT_HOST) + "ssl-mode=DISABLED", "");

@@ -66,7 +66,7 @@ class OperatorCommandsTest {
 
     @Test
     @DisplayName("ls prints a long name whole, and widens no other row for it")
-    void listsLongName() {
+    void lsPrintsALongNameWhole() {
         String longName = name + ":" + "x".repeat(400);
         take(longName, LONG);
         take(name + ":b", LONG);
@@ -82,7 +82,7 @@ class OperatorCommandsTest {
 
     @Test
     @DisplayName("O2: ls puts queues first, keeps its limit, and shows a mark of direction as a code point")
-    void lists() {
+    void lsPutsQueuesFirstAndKeepsItsLimit() {
         take(name + ":a\u202e", LONG);
         take(name + ":b", LONG);
         take(name + ":c", LONG);
@@ -111,7 +111,7 @@ class OperatorCommandsTest {
 
     @Test
     @DisplayName("O1: show prints holder, token and fence, and ends with 1 for a free lock")
-    void shows() {
+    void showPrintsHolderTokenAndFence() {
         assertThat(new Call("", "show", name).code()).isEqualTo(Exit.NO);
         FencingToken token = advanced(take(name, LONG));
 
@@ -123,7 +123,7 @@ class OperatorCommandsTest {
 
     @Test
     @DisplayName("O5: revoke asks first, and with a guard frees the lock at once")
-    void revokesWithAGuard() {
+    void revokeWithAGuardFreesTheLockAtOnce() {
         FencingToken token = advanced(take(name, LONG));
         String[] words = {"revoke", "--fence", REDIS.server().uri(), "--reason", "it hangs", name};
         for (String answer : List.of("", "n\n", "yesterday\n")) {
@@ -141,7 +141,7 @@ class OperatorCommandsTest {
 
     @Test
     @DisplayName("O6: without a guard, revoke warns and waits; --now ends the wait of an interrupted revocation")
-    void revokesWithoutAGuard() {
+    void revokeWithoutAGuardWarnsAndWaits() {
         String holder = take(name, LONG).holder().toString();
         Call waiting = new Call("", "revoke", "--yes", "--reason", "it hangs", "--from", holder, name);
         await(waiting::out, "until the lease would have ended");
@@ -155,8 +155,8 @@ class OperatorCommandsTest {
     }
 
     @Test
-    @DisplayName("O3: revoke needs a reason, and one holder among those of permits")
-    void revokesOnePermit() {
+    @DisplayName("O3: revoke needs a reason, and one of the permits' holders")
+    void revokeNeedsAReasonAndOnePermitHolder() {
         LockBackend permits = backend.permits().orElseThrow();
         List<Holder> holders = List.of(LockBackendContract.newHolder(), LockBackendContract.newHolder());
         for (Holder holder : holders) {
@@ -175,7 +175,7 @@ class OperatorCommandsTest {
 
     @Test
     @DisplayName("O1: watch prints one line for each change, and ends when its reader has gone")
-    void watches() {
+    void watchPrintsOneLinePerChange() {
         FencingToken first = take(name, LONG);
         Call watch = new Call("", "watch", "--interval", "10ms", "--exact", name);
         await(watch::out, "token " + first.value());

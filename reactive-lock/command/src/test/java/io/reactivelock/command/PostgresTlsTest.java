@@ -43,7 +43,7 @@ class PostgresTlsTest extends TlsContract {
 
     @Test
     @DisplayName("prefers TLS as libpq does, and leaves it out on request")
-    void defaultMode() {
+    void prefersTlsByDefault() {
         refuses(url(RIGHT_HOST) + "sslmode=disable", "no encryption");
         connects(url(RIGHT_HOST).replace("shop:Zx+9^{kQ=", "postgres") + "sslmode=disable");
         connects(url(RIGHT_HOST).replace("shop:Zx+9^{kQ=", "postgres"));
@@ -51,13 +51,13 @@ class PostgresTlsTest extends TlsContract {
 
     @Test
     @DisplayName("tunnel encrypts from the first byte, and checks a given authority")
-    void tunnel() throws IOException {
+    void tunnelModeEncryptsFromTheFirstByte() throws IOException {
         checksTunnel("postgresql", "postgres", server.port(), server.database());
     }
 
     @Test
     @DisplayName("takes a JDBC URL with several hosts, and libpq's parameters")
-    void severalHosts() {
+    void acceptsAJdbcUrlWithSeveralHosts() {
         connects("jdbc:postgresql://localhost:" + Ports.free() + ",localhost:" + server.port() + "/"
                 + server.database() + "/?user=shop&password=Zx+9^{kQ=&target_session_attrs=read-write"
                 + "&connect_timeout=60&application_name=job&options=-c%20search_path%3Dpublic" + trusting("ca")

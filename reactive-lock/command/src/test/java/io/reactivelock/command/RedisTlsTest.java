@@ -52,7 +52,7 @@ class RedisTlsTest extends TlsContract {
 
     @Test
     @DisplayName("reaches a master through a sentinel")
-    void sentinel() throws IOException {
+    void reachesAMasterThroughASentinel() throws IOException {
         int own = Ports.free();
         Path config = Files.write(
                 files.file("sentinel.conf"),
@@ -79,7 +79,7 @@ class RedisTlsTest extends TlsContract {
 
     @Test
     @DisplayName("reaches a Cluster")
-    void cluster() {
+    void reachesACluster() {
         int own = Ports.free();
         String[] config = config(
                 own,
@@ -98,7 +98,7 @@ class RedisTlsTest extends TlsContract {
 
     @Test
     @DisplayName("rediss:// verifies the host, for the store and the guard")
-    void secureScheme() {
+    void redissVerifiesTheHost() {
         runsFenced(url(RIGHT_HOST).replace("valkey:", "REDISS:") + trusting("ca") + client());
         refuses(url(WRONG_HOST).replace("valkey:", "rediss:") + trusting("ca") + client(), "subject alternative");
         refuses(url(RIGHT_HOST) + "sslmode=disable", "");

@@ -74,7 +74,7 @@ class RunTest {
 
     @Test
     @DisplayName("gives the program its lease, and tells operators its name")
-    void describesLease() throws IOException {
+    void passesTheLeaseToTheProgram() throws IOException {
         Call call = Call.run(scene.run("echo $LOCK_NAME $LOCK_TOKEN $LOCK_HOLDER >lease; " + OBEDIENT));
         scene.awaitStart();
         ListedHold hold = hold();
@@ -93,7 +93,7 @@ class RunTest {
     @ParameterizedTest
     @CsvSource({"-n, 75, 1", "-w 1s, 75, 1", "-n -E 9, 9, 1", "-n -E 0, 0, 0"})
     @DisplayName("gives up on a held lock with its own exit code")
-    void givesUp(String options, int code, int messages) {
+    void givesUpOnAHeldLock(String options, int code, int messages) {
         Lease lease = scene.take();
 
         Call call = Call.run(scene.run("echo >started", options.split(" ")));
@@ -136,7 +136,7 @@ class RunTest {
 
     @Test
     @DisplayName("with --permits, runs as many jobs at once as the limit allows")
-    void sharesPermits() throws IOException {
+    void runsAsManyJobsAsThereArePermits() throws IOException {
         Call first = Call.run(scene.run(OBEDIENT, "--permits", "1/3"));
         Call second = Call.run(scene.run(OBEDIENT, "--permits", "2/3"));
         scene.awaitLines("started", 2);
@@ -148,7 +148,7 @@ class RunTest {
 
     @Test
     @DisplayName("with --keep, skips a job that has just run")
-    void keepsLock() {
+    void skipsAJobThatHasJustRun() {
         assertThat(Call.run(scene.run("echo >>started", "-n", "--keep", "10m")).code())
                 .isZero();
         assertThat(Call.run(scene.run("echo >>started", "-n", "--keep", "10m")).code())
@@ -158,7 +158,7 @@ class RunTest {
 
     @Test
     @DisplayName("O6: with --keep, lets a revocation free the lock of a finished job at once")
-    void reportsFinishedJob() {
+    void letsARevocationFreeAFinishedJobAtOnce() {
         assertThat(Call.run(scene.run("false", "--keep", "12h")).code()).isOne();
 
         assertThat(OPERATOR.revoke(revocation().afterLease())
@@ -172,7 +172,7 @@ class RunTest {
 
     @Test
     @DisplayName("with --verbose, names the holder of a wait")
-    void namesHolder() throws IOException {
+    void namesTheHolderDuringAVerboseWait() throws IOException {
         Call first = Call.run(scene.run(OBEDIENT));
         scene.awaitStart();
         Call second = Call.run(scene.run("true", "--verbose"));
@@ -186,7 +186,7 @@ class RunTest {
 
     @Test
     @DisplayName("with --max, sends TERM, leaves the grace, and returns 124")
-    void endsAtMax() {
+    void endsTheProgramAtItsTimeLimit() {
         String script = "trap 'sleep 0.3; echo clean >log; exit 0' TERM; while :; do sleep 0.1; done";
 
         Call call = Call.run(scene.run(script, "--max", "3s", "--lease", "4m", "--grace", "2m"));
@@ -206,7 +206,7 @@ class RunTest {
 
     @Test
     @DisplayName("O8: keeps the lock until the processes that outlive the program have finished, and names them")
-    void awaitsLeftovers() throws IOException {
+    void keepsTheLockUntilLeftoverProcessesExit() throws IOException {
         Call call = leaveChild("--lease", "1h");
         CompletableFuture<List<String>> survivors = scene.survivorsAtNextGrant();
         Scene.await("the message", () -> call.err().contains("keeping the lock for its processes"));
@@ -221,7 +221,7 @@ class RunTest {
 
     @Test
     @DisplayName("returns 77 in place of a success, if TERM ends processes that outlived the program")
-    void reportsCut() {
+    void reportsNoSuccessAfterEndingLeftoverProcesses() {
         Call call = leaveChild("--grace", "100ms");
 
         call.inbox.deliver(new Inbox.Signal("TERM", 15));
@@ -234,7 +234,7 @@ class RunTest {
     @ParameterizedTest
     @CsvSource({"--max 1s, 0, 124", "--leader --grace 100ms, 0, 77", "--leader, 3, 3"})
     @DisplayName("reports the end of processes that outlive the program, at --max and for a leader")
-    void limitsLeftovers(String options, int exit, int code) {
+    void reportsLeftoversEndedByTheTimeLimitOrForALeader(String options, int exit, int code) {
         Call call = Call.run(scene.run("sleep 300 & echo $! >>pids; exit " + exit, options.split(" ")));
 
         assertThat(call.code()).isEqualTo(code);
@@ -244,7 +244,7 @@ class RunTest {
 
     @Test
     @DisplayName("O8: with --end-leftovers, ends the processes that outlive the program before it releases the lock")
-    void endsLeftovers() throws IOException {
+    void endsLeftoverProcessesBeforeTheRelease() throws IOException {
         String script = STUBBORN.replace("env -i ", "").replace("; wait", "; " + OBEDIENT);
         Call call = Call.run(scene.run(script, "--grace", "200ms", "--end-leftovers"));
         scene.awaitStart();
@@ -345,7 +345,7 @@ class RunTest {
     @Test
     @Tag("nightly")
     @DisplayName("renews the lease and moves the deadline for a program that outlasts its lease time")
-    void outlastsLeaseTime() {
+    void renewsTheLeaseOfALongProgram() {
         Call call = Call.run(scene.run("sleep 14", "--lease", "6s", "--grace", "100ms"));
 
         assertThat(call.code()).as(call.err()).isZero();
@@ -354,7 +354,7 @@ class RunTest {
     @Test
     @Tag("nightly")
     @DisplayName("with --leader, waits for the store, and starts the program again after a loss")
-    void leads() {
+    void restartsALeadersProgramAfterALoss() {
         try (TcpProxy proxy = proxy()) {
             proxy.refuse();
             Call call = Call.run(uri(proxy), scene.run("echo $LOCK_TOKEN >>tokens; " + OBEDIENT, "--leader"));
@@ -377,7 +377,7 @@ class RunTest {
 
     @Test
     @DisplayName("O8: kills the program and ends with 70 if the watchdog dies")
-    void survivesWatchdog() {
+    void killsTheProgramIfTheWatchdogDies() {
         Call call = Call.run(scene.run("echo $LOCK_HOLDER >holder\n" + STUBBORN));
         scene.awaitStart();
         CompletableFuture<List<String>> survivors = scene.survivorsAtNextGrant();
@@ -397,7 +397,7 @@ class RunTest {
 
     @Test
     @DisplayName("O8: starts the program only under a lease that covers the grace")
-    void awaitsFullLease() {
+    void startsOnlyUnderALeaseThatCoversTheGrace() {
         Lease lease = scene.take();
         Call call = Call.run(scene.run("true", "--lease", "1h", "--grace", "20m"));
         scene.awaitWaiters(1);

@@ -93,25 +93,25 @@ class StoresTest {
 
     @Test
     @ExtendWith(EtcdExtension.class)
-    void etcd() throws IOException {
+    void runsJobsOnEtcd() throws IOException {
         excludesOn(EtcdServer.shared().uri().replaceFirst("http", "etcd"), "");
     }
 
     @Test
-    void zooKeeper() throws IOException {
+    void runsJobsOnZooKeeper() throws IOException {
         excludesOn("zookeeper://" + ZooKeeperEnsemble.shared().connectString(), "");
     }
 
     @Test
     @ExtendWith(MongoExtension.class)
-    void mongoDb() throws IOException {
+    void runsJobsOnMongoDb() throws IOException {
         excludesOn(MongoServer.shared().connectionString(), "");
     }
 
     @ParameterizedTest
     @EnumSource
     @DisplayName("O4: creates the tables of MySQL and MariaDB, excludes there, and fences a revoked job off")
-    void mySql(MySqlFlavour flavour) throws IOException {
+    void runsAndFencesJobsOnMySql(MySqlFlavour flavour) throws IOException {
         flavour.missing().ifPresent(Assumptions::abort);
         MySqlDatabase database = MySqlServer.shared(flavour).newDatabase();
         String url = (flavour == MySqlFlavour.MYSQL ? database.r2dbcMysqlUrl() : database.r2dbcMariadbUrl())
@@ -144,14 +144,14 @@ class StoresTest {
     }
 
     @Test
-    void redisSentinel() throws IOException {
+    void runsJobsOnRedisSentinel() throws IOException {
         try (RedisSentinel sentinel = RedisSentinel.start()) {
             excludesOn(sentinel.uri(), sentinel.uri());
         }
     }
 
     @Test
-    void redisCluster() throws IOException {
+    void runsJobsOnRedisCluster() throws IOException {
         try (RedisCluster cluster = RedisCluster.start()) {
             String url = cluster.uri(0).replaceFirst("redis", "redis-cluster") + ","
                     + cluster.nodes().get(1).host() + ":" + cluster.port(1);
@@ -161,7 +161,7 @@ class StoresTest {
 
     @Test
     @DisplayName("D4: gets a token above a fence that is ahead of the store, also with --keep")
-    void passesHigherFence() {
+    void getsATokenAboveAHigherFence() {
         String redis = RedisServer.shared().uri();
         long high = Long.MAX_VALUE / 4;
         Opened<FencingGuard> guard = Drivers.guard(Address.parse(redis, "the test"));
@@ -182,7 +182,7 @@ class StoresTest {
     /** Needs {@code psql} in {@code /usr/bin}. */
     @Test
     @DisplayName("O4: runs the manual's nightly job on PostgreSQL, and refuses its write after a revocation")
-    void fencesScript() throws IOException {
+    void refusesTheWriteOfARevokedScript() throws IOException {
         String page = Files.readString(Path.of("../../docs/rlock.md"));
         int start = page.indexOf("#!/bin/sh");
         Files.writeString(scene.folder.resolve("fees"), page.substring(start, page.indexOf("```", start)));

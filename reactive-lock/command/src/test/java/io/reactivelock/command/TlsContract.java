@@ -75,7 +75,7 @@ abstract class TlsContract {
 
     @Test
     @DisplayName("verify-full checks the authority and the host")
-    void verifyFull() {
+    void verifyFullChecksTheAuthorityAndTheHost() {
         connects(url(RIGHT_HOST) + "sslmode=verify-full" + trusting("ca") + client());
         refuses(url(WRONG_HOST) + "sslmode=verify-full" + trusting("ca") + client(), MISNAMED);
         refuses(url(RIGHT_HOST) + "sslmode=verify-full" + trusting("foreign") + client(), UNTRUSTED);
@@ -84,14 +84,14 @@ abstract class TlsContract {
 
     @Test
     @DisplayName("ssl=true and ssl-mode=VERIFY_IDENTITY ask the JVM's trust store, which lacks the authority")
-    void defaultTrust() {
+    void usesTheJvmsTrustStoreByDefault() {
         refuses(url(RIGHT_HOST) + "ssl=true" + client(), UNTRUSTED);
         refuses(url(RIGHT_HOST) + "ssl-mode=VERIFY_IDENTITY" + client(), UNTRUSTED);
     }
 
     @Test
     @DisplayName("verify-ca checks only the authority")
-    void verifyCa() {
+    void verifyCaChecksOnlyTheAuthority() {
         if (isOfferedOrRefused(Tls.Mode.VERIFY_CA)) {
             connects(url(WRONG_HOST) + "sslmode=verify-ca" + trusting("ca") + client());
             refuses(url(WRONG_HOST) + "sslmode=verify-ca" + trusting("foreign") + client(), UNTRUSTED);
@@ -100,7 +100,7 @@ abstract class TlsContract {
 
     @Test
     @DisplayName("each weaker mode of the store encrypts without a check")
-    void uncheckedModes() {
+    void weakerModesEncryptWithoutACheck() {
         for (Tls.Mode mode : List.of(Tls.Mode.ALLOW, Tls.Mode.PREFER, Tls.Mode.REQUIRE)) {
             if (isOfferedOrRefused(mode)) {
                 connects(url(WRONG_HOST) + "sslmode=" + mode + client());

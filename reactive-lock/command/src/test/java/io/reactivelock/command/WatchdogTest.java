@@ -56,7 +56,7 @@ class WatchdogTest {
 
     @Test
     @DisplayName("O8: kills the program if the shell exits early, as it does when it cannot fork")
-    void exitsEarly() throws IOException {
+    void killsTheProgramIfTheShellExitsEarly() throws IOException {
         Process shell = watchdog("sleep() { exit 2; }");
 
         send(shell, "resume");
@@ -67,7 +67,7 @@ class WatchdogTest {
 
     @Test
     @DisplayName("O8: stops the program before a search that blocks")
-    void searchBlocks() throws IOException {
+    void stopsTheProgramBeforeASearchThatBlocks() throws IOException {
         Process shell = watchdog("grep() { while [ -e block ]; do sleep 0.1; done; command grep \"$@\"; }");
         Path block = Files.createFile(scene.folder.resolve("block"));
         try {
@@ -84,7 +84,7 @@ class WatchdogTest {
 
     @Test
     @DisplayName("is given up if it does not reply")
-    void silent() throws IOException {
+    void givesUpOnASilentWatchdog() throws IOException {
         try (Watchdog watchdog = new Watchdog(id, Duration.ofMillis(200))) {
             // The program never stops itself, so the request to resume it gets no reply.
             assertThatIOException()

@@ -18,7 +18,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** An operator whose n-th request to the store or the guard meets a fault. */
+/** An operator that meets a fault at its n-th request to the store or the guard. */
 final class InterruptedOperator {
     enum Fault {
         CRASH_BEFORE,

@@ -64,7 +64,7 @@ class LockOperationsTest {
 
     @Test
     @DisplayName("O6: an operator can insist, also after a first revocation has begun to wait")
-    void freesAtOnceIfTold() {
+    void freesAtOnceIfTheOperatorInsists() {
         start(operations.revoke(scene.revocation()));
         ListedHold standIn =
                 operations.inspect("job").blockOptional().orElseThrow().holds().get(0);
@@ -191,7 +191,7 @@ class LockOperationsTest {
 
     @Test
     @DisplayName("O2: a list has all locks of a prefix, over several steps")
-    void listsAllSteps() {
+    void listsAllLocksOfAPrefixAcrossPages() {
         List<String> names = IntStream.range(0, 350).mapToObj(i -> "order:" + i).toList();
         names.forEach(name -> Scene.held(server, name));
         assertThat(operations.list("order:").map(ListedLock::name).collectList().block())

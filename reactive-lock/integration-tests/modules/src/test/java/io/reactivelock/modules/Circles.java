@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Classes that depend on each other in a circle, nested classes counted as part of theirs (Tarjan's strongly connected components). */
+/** Finds dependency cycles with Tarjan's algorithm. A nested class counts as its outer class. */
 final class Circles {
     private final Map<String, Set<String>> needs = new HashMap<>();
     private final Map<String, Integer> index = new HashMap<>();
@@ -26,7 +26,7 @@ final class Circles {
         this.needs.putAll(needs);
     }
 
-    /** The circles of more than one class. */
+    /** Returns the cycles of more than one class. */
     static List<Set<String>> of(JavaClasses classes) {
         Map<String, Set<String>> needs = new HashMap<>();
         for (JavaClass each : classes) {

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Test;
 
 @Tag("long")
 class CirclesTest {
-    /** Each with the reason for it. */
+    /** The allowed cycles, each with its reason. */
     private static final Map<Set<String>, String> ALLOWED = Map.of(
             Set.of("DefaultLockClient", "LockClient"),
-            "an interface whose static factory makes its one implementation",
+            "the interface's static factory creates its only implementation",
             Set.of("Lease", "LeaseContext"),
-            "an interface whose static method asks the one place that knows where leases stand in the Context",
+            "the interface's static method asks the class that keeps leases in the Context",
             Set.of(
                     "AcquireSubscription",
                     "Attempt",
@@ -44,7 +44,7 @@ class CirclesTest {
     private static final JavaClasses CORE = PublishedJars.classesOf("reactive-lock-core");
 
     @Test
-    void fewClassesOfCoreStandInACircle() {
+    void coreHasOnlyTheAllowedCycles() {
         assertThat(Circles.of(CORE)).containsExactlyInAnyOrderElementsOf(ALLOWED.keySet());
     }
 
@@ -55,7 +55,7 @@ class CirclesTest {
     }
 
     @Test
-    void anInterfaceWithASingleImplementationIsFound() { // the control
+    void findsAnInterfaceWithASingleImplementation() { // the control
         assertThat(withOneImplementation(new ClassFileImporter().importClasses(Hiding.class, Hidden.class)))
                 .containsExactly(Hiding.class.getName());
     }
@@ -64,7 +64,7 @@ class CirclesTest {
 
     private static final class Hidden implements Hiding {}
 
-    /** Omits public interfaces, which users implement, and functional ones, whose lambdas have no class to count. */
+    /** Omits public interfaces, which users implement, and functional ones, because a lambda has no class. */
     private static List<String> withOneImplementation(JavaClasses classes) {
         return classes.stream()
                 .filter(type -> type.isInterface() && !type.getModifiers().contains(JavaModifier.PUBLIC))
@@ -86,7 +86,7 @@ class CirclesTest {
     }
 
     @Test
-    void aCircleIsFound() { // the control
+    void findsACycle() { // the control
         assertThat(Circles.in(Map.of(
                         "a", Set.of("b"), "b", Set.of("c", "d"), "c", Set.of("a"), "d", Set.of("e"), "e", Set.of())))
                 .containsExactly(Set.of("a", "b", "c"));

@@ -24,18 +24,18 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The jars as the build packs them: {@code src/test/module} is compiled and run with nothing but a module path. */
+/** Compiles and runs {@code src/test/module} on the packed jars, with only a module path. */
 @DisplayName("The published jars")
 class ModulesTest {
     private static final Path MODULES = Path.of(System.getProperty("modules"));
     private static final Path BOM = Path.of("../../bom/pom.xml");
 
     @Test
-    @DisplayName("are modules by a name that is in their manifest, and have no package in common")
-    void haveNamesAndPackagesOfTheirOwn() throws IOException {
+    @DisplayName("have a module name in their manifest, and share no package")
+    void haveModuleNamesAndShareNoPackage() throws IOException {
         List<Path> jars = PublishedJars.all();
         assertThat(jars.stream().map(PublishedJars::artifact))
-                .as("those that %s lists", BOM)
+                .as("the artifacts of %s", BOM)
                 .containsExactlyInAnyOrderElementsOf(listed());
 
         for (Path jar : jars) {
@@ -60,10 +60,10 @@ class ModulesTest {
     }
 
     @Test
-    @DisplayName("serve a user whose code is a named module")
-    void serveNamedModule(@TempDir Path out) throws IOException, InterruptedException {
-        StringWriter said = new StringWriter();
-        PrintWriter writer = new PrintWriter(said, true);
+    @DisplayName("work in a user's named module")
+    void workInANamedModule(@TempDir Path out) throws IOException, InterruptedException {
+        StringWriter errors = new StringWriter();
+        PrintWriter writer = new PrintWriter(errors, true);
         int compiled = ToolProvider.findFirst("javac")
                 .orElseThrow()
                 .run(
@@ -76,7 +76,7 @@ class ModulesTest {
                         out.toString(),
                         "src/test/module/module-info.java",
                         "src/test/module/user/User.java");
-        assertThat(compiled).as(said.toString()).isZero();
+        assertThat(compiled).as(errors.toString()).isZero();
 
         RedisServer redis = RedisServer.shared();
         PostgresServer postgres = PostgresServer.shared();

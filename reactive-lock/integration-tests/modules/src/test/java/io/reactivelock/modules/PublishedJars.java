@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The jars of this build that users get, and what is in them. Test jars are none of them. */
+/** The published jars of this build, and their classes. Test jars are not published. */
 final class PublishedJars {
     private PublishedJars() {}
 
@@ -36,18 +36,16 @@ final class PublishedJars {
         return Objects.requireNonNull(jar.getFileName()).toString();
     }
 
-    /** Of all jars. */
     static JavaClasses classes() {
         return read(jar -> true);
     }
 
-    /** Of one. */
     static JavaClasses classesOf(String artifact) {
         return read(jar -> artifact(jar).equals(artifact));
     }
 
     private static JavaClasses read(Predicate<Path> jars) {
-        // the rules ask for names only: whatever ours depend on would be read from all jars, for a third of the time
+        // The rules need only the names of dependencies. Reading their classes would take a third of the time.
         ArchConfiguration.get().setResolveMissingDependenciesFromClassPath(false);
         return new ClassFileImporter()
                 .importLocations(all().stream()

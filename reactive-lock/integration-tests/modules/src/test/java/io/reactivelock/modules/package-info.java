@@ -1,4 +1,4 @@
-/** Whether the published jars are modules to whoever wants that. */
+/** Checks the poms, and the module names and classes of the published jars. */
 @NullMarked
 package io.reactivelock.modules;
 

@@ -28,7 +28,7 @@ class FreeingTest extends PageScene {
 
     @Test
     @DisplayName("O6: is answered at once when it waits for the lease, and is noted with the operator")
-    void waitsForTheLease() {
+    void repliesAtOnceWhileItWaitsForTheLease() {
         PageReply reply = await(post(OPERATOR, body, JSON));
 
         assertThat(time.now(TimeUnit.SECONDS)).isZero();
@@ -83,7 +83,7 @@ class FreeingTest extends PageScene {
         "false, now, released",
     })
     @DisplayName("O6: has the choices of the command")
-    void choices(boolean fenced, String release, String third) {
+    void offersTheChoicesOfTheCommand(boolean fenced, String release, String third) {
         if (fenced) {
             guarded();
         }
@@ -94,7 +94,7 @@ class FreeingTest extends PageScene {
     @ParameterizedTest
     @CsvSource({"rlock backup, lease, waiting", "billing, fence, released"})
     @DisplayName("waits for a program under rlock by default, because it may never check its token")
-    void defaultChoice(String application, String offered, String third) {
+    void waitsForAnRlockProgramByDefault(String application, String offered, String third) {
         guarded();
         String client = "reactive-lock:client:"
                 + HexFormat.of().toHexDigits(grant.holder().client(), 12);
@@ -112,7 +112,7 @@ class FreeingTest extends PageScene {
 
     @Test
     @DisplayName("fences off the named resources, which need a guard and must not be masked")
-    void resources() {
+    void fencesOffTheNamedResources() {
         String request = with("resources", "a\\nb");
         assertRefused(post(OPERATOR, request, JSON), 400);
         List<String> fencedOff = guarded();
@@ -125,7 +125,7 @@ class FreeingTest extends PageScene {
 
     @Test
     @DisplayName("keeps one wait for each grant, and no wait blocks another revocation")
-    void manyWaits() {
+    void keepsOneWaitPerGrant() {
         for (int i = 0; i < 100; i++) {
             assertThat(steps(body)).endsWith("waiting");
             assertThat(steps(revocation("job" + i, hold("job" + i)))).endsWith("waiting");
@@ -141,7 +141,7 @@ class FreeingTest extends PageScene {
 
     @Test
     @DisplayName("goes on if the browser leaves")
-    void browserLeaves() {
+    void continuesIfTheBrowserLeaves() {
         store.before = Mono.delay(Duration.ofSeconds(1), time);
         post(OPERATOR, body, JSON).subscribe().dispose();
         assertThat(backend.heldBy("job")).hasValue(grant.holder());
@@ -151,7 +151,7 @@ class FreeingTest extends PageScene {
 
     @Test
     @DisplayName("is answered as running if the store is slow")
-    void slowStore() {
+    void repliesAsRunningIfTheStoreIsSlow() {
         store.before = Mono.delay(Duration.ofSeconds(9), time);
         PageReply reply = await(post(OPERATOR, body, JSON));
         assertThat(reply.status()).isEqualTo(202);
@@ -160,7 +160,7 @@ class FreeingTest extends PageScene {
 
     @Test
     @DisplayName("reports a failure of the store")
-    void failingStore() {
+    void reportsAFailureOfTheStore() {
         store.before = Mono.error(new IllegalStateException("out of reach"));
         PageReply reply = await(post(OPERATOR, body, JSON));
         assertThat(reply.status()).isEqualTo(502);
@@ -169,7 +169,7 @@ class FreeingTest extends PageScene {
 
     @Test
     @DisplayName("O3: leaves a later holder alone")
-    void laterHolder() {
+    void leavesALaterHolderAlone() {
         backend.release("job", grant.holder()).block();
         FencingToken later = hold("job");
         PageReply reply = await(post(OPERATOR, body, JSON));
@@ -180,7 +180,7 @@ class FreeingTest extends PageScene {
 
     @Test
     @DisplayName("is refused for a read-only viewer, a masked name, a form and another method")
-    void refused() {
+    void refusesARequestWithoutRightsOrInAnotherForm() {
         assertRefused(post(READER, body, JSON), 403);
         assertRefused(post(OPERATOR.masked(), body, JSON), 403);
         assertRefused(post(OPERATOR.masked("job"::equals), body, JSON), 403);
@@ -199,7 +199,7 @@ class FreeingTest extends PageScene {
         "Origin, https://locks.example, 202"
     })
     @DisplayName("must come from the page's own origin")
-    void origin(String header, String value, int status) {
+    void refusesAForeignOrigin(String header, String value, int status) {
         Map<String, String> headers =
                 Map.of("Content-Type", "application/json", "Host", "locks.example", header, value);
         assertThat(await(post(OPERATOR, body, headers)).status()).isEqualTo(status);
@@ -209,14 +209,14 @@ class FreeingTest extends PageScene {
     @ValueSource(
             strings = {"", "[]", "{", "{\"a\":1}", "{\"a\":\"\\u12\"}", "{\"a\":\"\\x\"}", "{\"a\":\"b\",}", "{}x"})
     @DisplayName("needs a JSON object of strings")
-    void malformed(String text) {
+    void needsAJsonObjectOfStrings(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> FlatJson.parse(text));
         assertRefused(post(OPERATOR, text, JSON), 400);
     }
 
     @Test
     @DisplayName("reads escapes, and needs a reason, a valid token and distinct keys")
-    void fields() {
+    void needsAReasonAValidTokenAndDistinctKeys() {
         assertThat(FlatJson.parse(" { \"a\" : \"\\u00e4\\\"\\\\\\/\\n\" ,\n\"b\":\"\" } "))
                 .isEqualTo(Map.of("a", "ä\"\\/\n", "b", ""));
         assertRefused(post(OPERATOR, body.replace("the job hangs", " "), JSON), 400);

@@ -79,7 +79,7 @@ class HostedPageTest {
 
     @Test
     @DisplayName("opens the lock of a link, shows its token exactly, and sends the host's CSRF token")
-    void linkAndCsrf() {
+    void opensALinkedLockAndSendsTheCsrfToken() {
         viewer = viewer.csrf("X-CSRF-TOKEN", "a<b>&\"c");
         long token = PageScene.hold(backend, "job:a b", Permits.LOCK).value();
         browser.open(URI.create(address + "#lock=job%3Aa+b"));
@@ -93,7 +93,7 @@ class HostedPageTest {
 
     @Test
     @DisplayName("offers neither search nor button for masked names")
-    void masked() {
+    void offersNoSearchOrButtonForMaskedNames() {
         viewer = viewer.masked();
         PageScene.hold(backend, "secret:1", Permits.LOCK);
         long token = PageScene.hold(backend, "secret:2", Permits.LOCK).value();
@@ -107,7 +107,7 @@ class HostedPageTest {
 
     @Test
     @DisplayName("continues a long search to its end, and stops one on request")
-    void longSearch() {
+    void continuesALongSearchUntilItIsStopped() {
         for (int i = 1000; i < 1300; i++) {
             backend.release(
                             "a" + i,
@@ -130,7 +130,7 @@ class HostedPageTest {
 
     @Test
     @DisplayName("stays blank inside a frame")
-    void framed() {
+    void staysBlankInsideAFrame() {
         browser.open(address.resolve("/framing"));
         assertThat(browser.script("return frames[0].document.getElementById('page').hidden")
                         .asBoolean())

@@ -43,7 +43,7 @@ class JsonFuzzTest extends PageScene {
 
     @Test
     @DisplayName("reads back equal, from either writer and with either reader")
-    void roundTrip() {
+    void readsWrittenJsonBackEqual() {
         for (int round = 0; round < ROUNDS; round++) {
             Map<String, String> values = new HashMap<>();
             Json json = new Json();
@@ -61,7 +61,7 @@ class JsonFuzzTest extends PageScene {
 
     @Test
     @DisplayName("gives the reference's value or a rule, if it is damaged")
-    void damaged() {
+    void matchesTheReferenceOrRefusesDamagedJson() {
         int accepted = 0;
         for (int round = 0; round < ROUNDS; round++) {
             String json = damage(new Json().put("a", text()).put("b", text()).toString());
@@ -78,7 +78,7 @@ class JsonFuzzTest extends PageScene {
 
     @Test
     @DisplayName("never looks like a failure of the store, if it is a damaged revocation")
-    void damagedRevocations() {
+    void neverBlamesTheStoreForADamagedRevocation() {
         String body = JsonMapper.shared()
                 .writeValueAsString(new TreeMap<>(Map.of(
                         "name", "job",

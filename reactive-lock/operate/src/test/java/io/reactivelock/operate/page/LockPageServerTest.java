@@ -47,7 +47,7 @@ class LockPageServerTest {
 
     @Test
     @DisplayName("is read-only on the loopback address by default")
-    void readOnly() throws IOException {
+    void isReadOnlyOnLoopbackByDefault() throws IOException {
         server = LockPageServer.start(page);
         assertThat(InetAddress.getByName(server.uri().getHost()).isLoopbackAddress())
                 .isTrue();
@@ -59,7 +59,7 @@ class LockPageServerTest {
 
     @Test
     @DisplayName("revokes only with its own key")
-    void key() throws IOException {
+    void revokesOnlyWithItsOwnKey() throws IOException {
         server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller");
         String body = PageScene.revocation("job", grant);
         try (LockPageServer other = LockPageServer.startRevoking(page, LOOPBACK, "m.keller")) {
@@ -74,7 +74,7 @@ class LockPageServerTest {
 
     @Test
     @DisplayName("refuses foreign host names, other paths and large bodies")
-    void refusals() throws IOException {
+    void refusesForeignHostsOtherPathsAndLargeBodies() throws IOException {
         server = LockPageServer.startRevoking(page, LOOPBACK, "m.keller");
         for (String host : List.of("other.example", "localhost.other.example", "127.0.0.1.other.example:80", "")) {
             assertThat(status(send("GET /?view=overview HTTP/1.1\r\nHost: " + host + "\r\n\r\n")))
@@ -90,7 +90,7 @@ class LockPageServerTest {
 
     @Test
     @DisplayName("answers to the name of a proxy that was added, and tells others the remedy")
-    void proxyHost() throws IOException {
+    void answersToAnAddedProxyName() throws IOException {
         server = LockPageServer.start(page, LOOPBACK, List.of("locks.example"));
 
         assertThat(status(send("GET / HTTP/1.1\r\nHost: Locks.example:443\r\n\r\n")))
@@ -101,7 +101,7 @@ class LockPageServerTest {
 
     @Test
     @DisplayName("limits its streams, serves other requests meanwhile, and frees the place of a closed stream")
-    void streams() throws IOException {
+    void limitsConcurrentStreams() throws IOException {
         server = LockPageServer.start(page);
         for (int i = 0; i < LockPageServer.MAX_STREAMS; i++) {
             assertThat(status(send(STREAM))).isEqualTo(200);
@@ -116,7 +116,7 @@ class LockPageServerTest {
 
     @Test
     @DisplayName("ends a stream cleanly before the time of a request is over")
-    void endOfStream() throws IOException {
+    void endsAStreamBeforeTheRequestTimesOut() throws IOException {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         LockPage virtual = LockPage.create(LockOperations.create(backend).scheduler(time), "memory");
         server = new LockPageServer(virtual, LOOPBACK, null, List.of(), PATIENCE);
@@ -134,7 +134,7 @@ class LockPageServerTest {
 
     @Test
     @DisplayName("drops a client that stalls in its request")
-    void stalledClient() throws IOException {
+    void dropsAStalledClient() throws IOException {
         server = new LockPageServer(page, LOOPBACK, null, List.of(), Duration.ofMillis(100));
         Socket stalled = send("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n");
         assertThat(stalled.getInputStream().read()).isEqualTo(-1);
@@ -142,7 +142,7 @@ class LockPageServerTest {
 
     @Test
     @DisplayName("ends its streams and threads when it closes")
-    void noThreadLeft() throws IOException {
+    void endsItsStreamsAndThreadsOnClose() throws IOException {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         server = LockPageServer.start(page);
         Socket stream = send(STREAM);

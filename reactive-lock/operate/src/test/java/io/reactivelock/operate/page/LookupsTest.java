@@ -21,7 +21,7 @@ import tools.jackson.databind.JsonNode;
 class LookupsTest extends PageScene {
     @Test
     @DisplayName("keep the host's texts out of the markup, and forbid frames and foreign scripts")
-    void document() {
+    void keepsTheHostsTextsOutOfTheMarkup() {
         page = LockPage.create(operations(), "</script><img>{{script}}");
         PageReply reply = await(get(READER.csrf("X-CSRF", "\"<b>"), null, Map.of("Accept", "text/html")));
 
@@ -35,7 +35,7 @@ class LookupsTest extends PageScene {
 
     @Test
     @DisplayName("return any name unchanged")
-    void oddName() {
+    void returnsAnyNameUnchanged() {
         String name = "a\"\\<&=+% \u202E\u2028\uD83D\uDD12";
         hold(name);
         assertThat(json(read(READER, "lock", name)).at("/lock/name").asString()).isEqualTo(name);
@@ -43,7 +43,7 @@ class LookupsTest extends PageScene {
 
     @Test
     @DisplayName("tell a free lock from a failure of the store, and a missing fence from a silent guard")
-    void unknownIsNotFree() {
+    void neverReportsAFailureAsAFreeLock() {
         assertThat(read(READER, "lock", "a").body()).isEqualTo("{\"fence\":{\"state\":\"unguarded\"}}");
         hold("a");
         assertThat(withFence(Mono.empty()).at("/fence/state").asString()).isEqualTo("none");
@@ -59,7 +59,7 @@ class LookupsTest extends PageScene {
 
     @Test
     @DisplayName("end a search at 50 rows, and tell a full result from a complete one")
-    void boundedSearch() {
+    void endsASearchAtItsRowLimit() {
         IntStream.range(0, 1000).forEach(i -> hold("order:" + i));
 
         JsonNode full = json(read(READER, "find", "order:"));
@@ -75,7 +75,7 @@ class LookupsTest extends PageScene {
 
     @Test
     @DisplayName("return a cursor after half a second, and continue there")
-    void continuedSearch() {
+    void continuesASlowSearchFromItsCursor() {
         IntStream.range(1000, 1500)
                 .forEach(i -> backend.release("a" + i, hold("a" + i).holder()).block());
         hold("az");
@@ -93,7 +93,7 @@ class LookupsTest extends PageScene {
 
     @Test
     @DisplayName("limit concurrent searches, and stop a cancelled one")
-    void cancelledSearch() {
+    void limitsConcurrentSearchesAndStopsCancelledOnes() {
         IntStream.range(1000, 1500)
                 .forEach(i -> backend.release("a" + i, hold("a" + i).holder()).block());
         List<Disposable> searches = IntStream.range(0, 4)
@@ -109,7 +109,7 @@ class LookupsTest extends PageScene {
 
     @Test
     @DisplayName("find no masked name, and give out no cursor that could contain one")
-    void masked() {
+    void revealsNoMaskedName() {
         IntStream.range(0, 3000).forEach(i -> hold("a:secret" + i));
         hold("a:open");
         store.before = Mono.delay(Duration.ofMillis(300), time);
@@ -137,7 +137,7 @@ class LookupsTest extends PageScene {
                 "view=find&name=a&kind=other"
             })
     @DisplayName("answer bad input with status 400")
-    void badInput(String query) {
+    void answersBadInputWith400(String query) {
         assertThat(await(get(READER, query, JSON)).status()).isEqualTo(400);
     }
 

@@ -66,8 +66,8 @@ class MillionLocksTest {
 
     @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
-    @DisplayName("shows rows at once, sends small updates, and finds the one awaited lock")
-    void millionLocks() {
+    @DisplayName("shows rows at once, sends small updates, and finds the only awaited lock")
+    void staysSmallAndFindsTheAwaitedLockInAHugeStore() {
         try (RedisServer redis = RedisServer.start();
                 RedisClient client = RedisClient.create(redis.uri())) {
             LockBackend backend = RedisLockBackend.create(redis.uri());

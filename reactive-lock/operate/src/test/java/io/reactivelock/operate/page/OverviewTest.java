@@ -29,7 +29,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("shows awaited locks first, then the oldest, with permits, counts and exact tokens")
-    void order() {
+    void showsAwaitedLocksFirstAndThenTheOldest() {
         FencingToken oldest = hold("job:old");
         seconds(5);
         hold(backend.permits().orElseThrow(), "job:old", new Permits(2, 5));
@@ -55,7 +55,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("stays small with thousands of locks and groups, and keeps a row for the oldest lock")
-    void bounded() {
+    void staysSmallWithThousandsOfLocks() {
         hold("z:oldest");
         seconds(1);
         IntStream.range(0, 2000).mapToObj(i -> "group" + i + ":1").forEach(name -> {
@@ -73,7 +73,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("paces a pass, shows its partial result, and keeps the rows live meanwhile")
-    void longPass() {
+    void keepsRowsLiveDuringALongPass() {
         FencingToken first = hold("a");
         seconds(1);
         IntStream.range(0, 3000).forEach(i -> hold("b:" + i));
@@ -93,7 +93,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("shares one pass among all viewers, and reads nothing without a viewer")
-    void onlyWhileWatched() {
+    void readsTheStoreOnlyWhileAViewerWatches() {
         hold("order:1");
         await(get(READER, null, Map.of()));
         seconds(60);
@@ -116,7 +116,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("streams framed events, keeps none for a slow viewer, and ends the stream")
-    void stream() {
+    void buffersNoEventsForASlowViewer() {
         List<String> events = new ArrayList<>();
         StepVerifier.withVirtualTime(this::updates, () -> time, 1)
                 .consumeNextWith(events::add)
@@ -130,7 +130,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("reports a failing or silent store as a problem, never as an empty store, and recovers")
-    void failure() {
+    void neverShowsAFailingStoreAsEmpty() {
         hold("order:1");
         store.before = FAILURE;
         JsonNode failed = overview(READER, 3);
@@ -149,7 +149,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("shows the locks if only the permits fail")
-    void failingPermits() {
+    void showsTheLocksIfOnlyThePermitsFail() {
         hold("order:1");
         ObservedStore permits = new ObservedStore(backend.permits().orElseThrow());
         permits.before = FAILURE;
@@ -164,7 +164,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("says that a store cannot list, and still looks a lock up")
-    void withoutListing() {
+    void looksALockUpInAStoreThatCannotList() {
         hold("order:1");
         store.canList = false;
 
@@ -179,7 +179,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("has a masked name in no row, group, event or problem")
-    void masked() {
+    void hidesAMaskedNameEverywhere() {
         hold("public");
         await(post(OPERATOR, revocation("order:1", hold("order:1")), JSON));
         PageViewer viewer = READER.masked(name -> name.startsWith("order"));
@@ -197,7 +197,7 @@ class OverviewTest extends PageScene {
 
     @Test
     @DisplayName("tells a viewer with all names masked no client, operator or order of names")
-    void allMasked() {
+    void hidesClientsAndOrderIfAllNamesAreMasked() {
         LockReporter reporter = LockReporter.create(backend, new ClientInfo("billing", "web-4", 4711));
         LockClient client = LockClient.create(
                 backend, LockClientOptions.defaults().scheduler(time).observer(reporter));

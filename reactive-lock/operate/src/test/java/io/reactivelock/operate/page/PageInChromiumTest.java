@@ -78,7 +78,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("finds a lock by keyboard, and shows it changing hands")
-    void searchAndHandOver() throws IOException {
+    void findsALockByKeyboardAndShowsItsHandOff() throws IOException {
         billing.hold("invoice:1");
         Lease first = billing.hold("order:42");
         CompletableFuture<Lease> second = orders.await("order:42");
@@ -107,7 +107,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("O5: frees a lock, and shows that the old holder's write is refused")
-    void freeWithFence() throws IOException {
+    void freesAFencedLockAndShowsTheRefusedWrite() throws IOException {
         String name = "invoice:" + UUID.randomUUID();
         Lease stuck = billing.hold(name);
         billing.guard().advance(name, stuck.token()).block(PATIENCE);
@@ -138,7 +138,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("O6: shows the wait for the lease as progress, and frees permits")
-    void freeWithoutFence() throws IOException {
+    void showsTheWaitForTheLeaseAsProgress() throws IOException {
         billing.hold("report:1");
         billing.locks()
                 .acquire(LockRequest.of("exports").permits(2, 5).leaseTime(LEASE_TIME))
@@ -169,7 +169,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("finds parts of names and applications, and has the command's choices")
-    void searchAndChoices() throws IOException {
+    void findsPartsOfNamesAndOffersTheCommandsChoices() throws IOException {
         billing.hold("order:1");
         String name = "invoice:Monthly-" + UUID.randomUUID();
         Lease job = application("rlock backup", "db-1").hold(name);
@@ -195,7 +195,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("O3: does not offer to free a lock that has changed hands during the question")
-    void handOverDuringTheQuestion() throws IOException {
+    void withdrawsTheOfferAfterAHandOff() throws IOException {
         Lease first = billing.hold("order:7");
         orders.enqueue("order:7");
         browser.open(serve(operations()).uri());
@@ -213,7 +213,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("keeps names as text, and shows their invisible characters")
-    void namesStayText() throws IOException {
+    void neverTreatsANameAsMarkup() throws IOException {
         String markup = "<img src=x onerror=document.title='run'>&a=#+%";
         application("<b>app</b>", "<i>host</i>").hold(markup);
         billing.hold("report:\u202Etxt.exe\u00A0 ");
@@ -229,7 +229,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("has no button if it is read-only, and its POST is refused")
-    void readOnly() throws IOException {
+    void refusesRevocationsIfReadOnly() throws IOException {
         Lease lease = billing.hold("order:1");
         LockPageServer server = LockPageServer.start(LockPage.create(operations(), "Redis"));
         cleanUp.push(server::close);
@@ -256,7 +256,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("moves no row under the pointer")
-    void rowsStayInPlace() throws IOException {
+    void movesNoRowUnderThePointer() throws IOException {
         Lease oldest = billing.hold("a");
         billing.hold("b");
         billing.hold("c");
@@ -275,7 +275,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("fits a phone, and follows dark mode")
-    void phoneAndDarkMode() throws IOException {
+    void fitsAPhoneAndFollowsDarkMode() throws IOException {
         billing.hold("customer:" + "8f3a-".repeat(90));
         browser.open(serve(operations()).uri());
         String background = "return getComputedStyle(document.body).backgroundColor";
@@ -297,7 +297,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("shows a failing store as a failure, and recovers")
-    void failingStore() throws IOException {
+    void showsAFailingStoreAndRecovers() throws IOException {
         billing.hold("order:1");
         TcpProxy proxy =
                 TcpProxy.to(RedisServer.shared().host(), RedisServer.shared().port());
@@ -317,7 +317,7 @@ class PageInChromiumTest {
 
     @Test
     @DisplayName("polls without a stream, offers look-up without a list, and says when the server is gone")
-    void pollingAndLookUp() throws IOException {
+    void fallsBackToPollingAndLookUp() throws IOException {
         billing.hold("order:1");
         ObservedStore store = new ObservedStore(backend(RedisServer.shared().uri()));
         store.canList = false;
@@ -367,7 +367,7 @@ class PageInChromiumTest {
         return new Application(locks, R2dbcFencingGuard.create(database.factory(), options));
     }
 
-    /** A client whose leases outlast the test, so that it never notices a revocation. */
+    /** This client's leases outlast the test, so that it never notices a revocation. */
     private record Application(LockClient locks, R2dbcFencingGuard guard) {
         CompletableFuture<Lease> await(String name) {
             return locks.acquire(LockRequest.of(name).leaseTime(LEASE_TIME).waitTime(LEASE_TIME))

@@ -29,7 +29,7 @@ abstract class PageScene {
     static final PageViewer OPERATOR = READER.revokingAs("m.keller");
     static final Map<String, String> JSON = Map.of("Content-Type", "application/json");
 
-    /** A browser's numbers cannot hold the tokens above this one. */
+    /** A browser's numbers cannot hold higher tokens. */
     private static final long EXACT_IN_A_BROWSER = 1L << 53;
 
     final VirtualTimeScheduler time = VirtualTimeScheduler.create();
