@@ -70,19 +70,19 @@ record Address(
     static Address parse(String text, String source) {
         String url = text.startsWith("@") ? read(text.substring(1), source) : text;
         if (url.length() > MAX_LENGTH) {
-            throw Failure.usage(source + " must have at most " + MAX_LENGTH + " characters");
+            throw CommandFailure.usage(source + " must have at most " + MAX_LENGTH + " characters");
         }
         // etcdctl repeats the scheme for each member.
         String members = url.startsWith("http") ? url.substring(0, url.indexOf("://") + 3) : "";
         Matcher parts = URL.matcher(members.isEmpty() ? url : url.replace("," + members, ","));
         if (!parts.matches() || BAD_ESCAPE.matcher(url).find()) {
-            throw Failure.usage(source + " must be a URL with a host, such as redis://HOST:6379, or @FILE;"
+            throw CommandFailure.usage(source + " must be a URL with a host, such as redis://HOST:6379, or @FILE;"
                     + " percent-encode @ / ? # % and spaces in a password or parameter");
         }
         try {
             return of(parts);
         } catch (IllegalArgumentException e) {
-            throw Failure.usage(source + ": " + e.getMessage());
+            throw CommandFailure.usage(source + ": " + e.getMessage());
         }
     }
 
@@ -178,7 +178,7 @@ record Address(
         try (InputStream content = Files.newInputStream(Path.of(file))) {
             return new String(content.readNBytes(8 * MAX_LENGTH), UTF_8).strip();
         } catch (IOException | InvalidPathException e) {
-            throw Failure.usage(source + " names a file that cannot be read: " + e);
+            throw CommandFailure.usage(source + " names a file that cannot be read: " + e);
         }
     }
 

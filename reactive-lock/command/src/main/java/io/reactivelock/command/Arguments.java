@@ -50,17 +50,17 @@ final class Arguments {
         Option option = known.stream()
                 .filter(it -> it.name().equals(form) || it.letter().equals(form))
                 .findFirst()
-                .orElseThrow(() -> Failure.usage("the option " + form + " is unknown; see rlock --help"));
+                .orElseThrow(() -> CommandFailure.usage("the option " + form + " is unknown; see rlock --help"));
         boolean attached = end < word.length();
         String value = "";
         if (option.isFlag()) {
             if (attached) {
-                throw Failure.usage(form + " takes no value");
+                throw CommandFailure.usage(form + " takes no value");
             }
         } else if (attached) {
             value = word.substring(isLong ? end + 1 : end);
         } else if (rest.isEmpty()) {
-            throw Failure.usage(form + " needs a value: " + option.value());
+            throw CommandFailure.usage(form + " needs a value: " + option.value());
         } else {
             value = rest.remove();
         }
@@ -74,7 +74,7 @@ final class Arguments {
     /** Returns the operands, after checking their number. */
     List<String> operands(int least, int most, Command command) {
         if (operands.size() < least || operands.size() > most) {
-            throw Failure.usage(("usage: rlock " + command.name() + " [options] " + command.operands()).strip());
+            throw CommandFailure.usage(("usage: rlock " + command.name() + " [options] " + command.operands()).strip());
         }
         return operands();
     }
@@ -92,7 +92,7 @@ final class Arguments {
     Optional<String> text(Option option) {
         List<String> all = all(option);
         if (all.size() > 1) {
-            throw Failure.usage(option.name() + " may appear once, but appears " + all.size() + " times");
+            throw CommandFailure.usage(option.name() + " may appear once, but appears " + all.size() + " times");
         }
         return all.stream().findFirst();
     }
@@ -104,7 +104,7 @@ final class Arguments {
                     ? Duration.ofMillis(Long.parseLong(time.group(1)) * MILLIS.getOrDefault(time.group(2), 0L))
                     : Duration.ZERO;
             if (value.isZero() || value.compareTo(LONGEST) > 0) {
-                throw Failure.usage(option.name() + " must be a time from 1ms to 365d, such as 500ms, 15s, 2m or 1h,"
+                throw CommandFailure.usage(option.name() + " must be a time from 1ms to 365d, such as 500ms, 15s, 2m or 1h,"
                         + " but was '" + text + "'");
             }
             return value;
@@ -115,7 +115,7 @@ final class Arguments {
         return text(option).map(text -> {
             long value = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : Long.MIN_VALUE;
             if (value < least || value > most) {
-                throw Failure.usage(
+                throw CommandFailure.usage(
                         option.name() + " must be a number from " + least + " to " + most + ", but was '" + text + "'");
             }
             return (int) value;

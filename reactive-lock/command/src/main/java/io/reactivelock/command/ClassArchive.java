@@ -31,7 +31,7 @@ final class ClassArchive {
         Path list = Path.of(classes);
         try {
             try {
-                if (exitCode == Exit.OK && hasUsedStore(list)) {
+                if (exitCode == ExitCode.OK && hasUsedStore(list)) {
                     build(list, Path.of(archive));
                 }
             } finally {
@@ -44,7 +44,7 @@ final class ClassArchive {
 
     /** The classes of {@code --help} would make a useless archive. */
     private static boolean hasUsedStore(Path list) throws IOException {
-        return Files.exists(list) && Files.readString(list, ISO_8859_1).contains("io/reactivelock/command/Opened");
+        return Files.exists(list) && Files.readString(list, ISO_8859_1).contains("io/reactivelock/command/OpenStore");
     }
 
     private static void build(Path list, Path archive) throws IOException {

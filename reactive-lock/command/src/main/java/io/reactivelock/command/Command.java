@@ -20,9 +20,9 @@ interface Command {
     }
 
     /**
-     * Runs the command, and returns its exit code. A {@link Failure} has its own code, an
+     * Runs the command, and returns its exit code. A {@link CommandFailure} has its own code, an
      * {@link IllegalArgumentException} is a usage error, and a failure of the store or guard is {@link
-     * Exit#UNAVAILABLE}.
+     * ExitCode#UNAVAILABLE}.
      *
      * @param stores opens the store and the guard on first use; the caller closes them
      */

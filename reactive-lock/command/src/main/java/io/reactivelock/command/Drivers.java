@@ -36,31 +36,31 @@ import reactor.core.publisher.Mono;
 final class Drivers {
     private Drivers() {}
 
-    static Opened<LockBackend> backend(Address address, @Nullable String prefix) {
+    static OpenStore<LockBackend> backend(Address address, @Nullable String prefix) {
         if (prefix != null && !address.kind().isRedis() && address.kind() != StoreKind.ETCD) {
-            throw Failure.usage("only Redis and etcd have a key prefix, but the store is " + address);
+            throw CommandFailure.usage("only Redis and etcd have a key prefix, but the store is " + address);
         }
         return switch (address.kind()) {
             case REDIS, SENTINEL, CLUSTER -> RedisDriver.backend(address, prefix);
             case POSTGRESQL, MYSQL, MARIADB -> SqlDriver.backend(address);
-            case ETCD -> Etcd.backend(address, prefix);
-            case ZOOKEEPER -> Keeper.backend(address);
-            case MONGODB -> Mongo.backend(address);
+            case ETCD -> EtcdDriver.backend(address, prefix);
+            case ZOOKEEPER -> ZooKeeperDriver.backend(address);
+            case MONGODB -> MongoDriver.backend(address);
         };
     }
 
-    static Opened<FencingGuard> guard(Address address) {
+    static OpenStore<FencingGuard> guard(Address address) {
         if (!address.kind().isRedis() && !address.kind().isSql()) {
-            throw Failure.usage("the fence must be postgresql://, mysql://, mariadb://, redis://, redis-sentinel://"
+            throw CommandFailure.usage("the fence must be postgresql://, mysql://, mariadb://, redis://, redis-sentinel://"
                     + " or redis-cluster://, but was " + address.scheme() + "://");
         }
         return address.kind().isRedis() ? RedisDriver.guard(address) : SqlDriver.guard(address);
     }
 
-    private static final class Etcd {
+    private static final class EtcdDriver {
         private static final int PING_SECONDS = 10;
 
-        static Opened<LockBackend> backend(Address address, @Nullable String prefix) {
+        static OpenStore<LockBackend> backend(Address address, @Nullable String prefix) {
             if (!address.database().isEmpty()) {
                 throw new IllegalArgumentException("an etcd URL has no path; set a key prefix with --prefix");
             }
@@ -76,7 +76,7 @@ final class Drivers {
             if (!address.user().isEmpty()) {
                 backend = backend.credentials(address.user(), address.password());
             }
-            return Opened.withoutSchema(
+            return OpenStore.withoutSchema(
                     prefix == null ? backend : backend.keyPrefix(prefix),
                     Mono.fromRunnable(() -> channels.forEach(ManagedChannel::shutdown)));
         }
@@ -98,25 +98,25 @@ final class Drivers {
         }
     }
 
-    private static final class Keeper {
-        static Opened<LockBackend> backend(Address address) {
+    private static final class ZooKeeperDriver {
+        static OpenStore<LockBackend> backend(Address address) {
             if (!address.user().isEmpty() || !address.password().isEmpty()) {
                 throw new IllegalArgumentException(
                         "a ZooKeeper URL takes no login; configure SASL with RLOCK_JAVA_OPTIONS");
             }
             String servers = address.hostList() + (address.database().isEmpty() ? "" : "/" + address.database());
             if (!address.tls().isOn()) {
-                return Opened.withoutSchema(ZooKeeperLockBackend.create(servers), Mono.empty());
+                return OpenStore.withoutSchema(ZooKeeperLockBackend.create(servers), Mono.empty());
             }
             ZKClientConfig config = secure(address.tls());
             List<InetSocketAddress> members = new ConnectStringParser(servers).getServerAddresses();
-            return Opened.withoutSchema(
+            return OpenStore.withoutSchema(
                     ZooKeeperLockBackend.create((timeout, watcher) -> new ZooKeeper(
                             servers,
                             timeout,
                             watcher,
                             false,
-                            new StaticHostProvider(members, Keeper::resolve),
+                            new StaticHostProvider(members, ZooKeeperDriver::resolve),
                             config)),
                     Mono.empty());
         }
@@ -157,10 +157,10 @@ final class Drivers {
         }
     }
 
-    private static final class Mongo {
+    private static final class MongoDriver {
         private static final int SECONDS = 5;
 
-        static Opened<LockBackend> backend(Address address) {
+        static OpenStore<LockBackend> backend(Address address) {
             Tls tls = address.tls();
             StringJoiner query = new StringJoiner("&", "?", "").add("tls=" + tls.isOn());
             address.parameters().forEach((name, value) -> query.add(name + "=" + encode(value)));
@@ -169,7 +169,7 @@ final class Drivers {
             String url = address.scheme() + "://" + (login.isEmpty() ? "" : login + "@") + address.hostList() + "/"
                     + encode(address.database()) + query;
             if (!tls.isOn()) {
-                return Opened.withoutSchema(MongoLockBackend.create(url), Mono.empty());
+                return OpenStore.withoutSchema(MongoLockBackend.create(url), Mono.empty());
             }
             SSLContext context = Certificates.of(tls).context();
             boolean single = address.hosts().size() == 1
@@ -186,7 +186,7 @@ final class Drivers {
                     .applyToSslSettings(ssl -> ssl.context(context).invalidHostNameAllowed(!tls.checksHost()))
                     .build());
             String database = address.database().isEmpty() ? "reactive_lock" : address.database();
-            return Opened.withoutSchema(
+            return OpenStore.withoutSchema(
                     MongoLockBackend.create(client.getDatabase(database).getCollection("locks")),
                     Mono.fromRunnable(client::close));
         }

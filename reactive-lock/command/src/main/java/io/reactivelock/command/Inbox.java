@@ -63,7 +63,7 @@ final class Inbox {
     /** Ends the command if a signal has arrived. Call it only while no program runs. */
     void failOnSignal() {
         Optional.ofNullable(signals.poll()).ifPresent(signal -> {
-            throw new Failure(Exit.SIGNAL + signal.number(), "ended by SIG" + signal.name() + " while waiting");
+            throw new CommandFailure(ExitCode.SIGNAL + signal.number(), "ended by SIG" + signal.name() + " while waiting");
         });
     }
 

@@ -30,6 +30,6 @@ final class InitCommand implements Command {
         stores.createSchemas();
         stores.ping();
         terminal.say(stores.address() + (stores.hasGuard() ? " and the guard are ready" : " is ready"));
-        return Exit.OK;
+        return ExitCode.OK;
     }
 }

@@ -57,11 +57,11 @@ final class Job {
             return lead();
         }
         // A waiting acquire would retry an unreachable store without a word, and connecting would use up a short wait.
-        inbox.await(Patience.FOR_STORE.await(locks.connect()));
+        inbox.await(FirstReplyWait.FOR_STORE.await(locks.connect()));
         Optional<Lease> lease = acquireFenced();
         if (lease.isEmpty()) {
             // With -E 0, a held lock is the normal case, and cron would mail each message.
-            if (options.busyCode() != Exit.OK) {
+            if (options.busyCode() != ExitCode.OK) {
                 terminal.say(lock + " is held by another holder");
             }
             return options.busyCode();
@@ -74,8 +74,8 @@ final class Job {
         String lastFailure = "";
         while (true) {
             try {
-                inbox.await(Patience.FOR_STORE.await(locks.connect()));
-                Supervision.Outcome outcome = runUnder(acquireFenced().orElseThrow());
+                inbox.await(FirstReplyWait.FOR_STORE.await(locks.connect()));
+                SupervisedRun.Outcome outcome = runUnder(acquireFenced().orElseThrow());
                 if (outcome.loss() == null || outcome.askedToEnd() || outcome.timedOut()) {
                     return exitCode(outcome);
                 }
@@ -97,7 +97,7 @@ final class Job {
         Optional<Lease> lease = acquire(request, options.tryOnce());
         for (int grants = 1; guard != null && lease.isPresent(); grants++) {
             try {
-                inbox.await(Patience.FOR_GUARD.await(
+                inbox.await(FirstReplyWait.FOR_GUARD.await(
                         guard.advance(lease.get().name(), lease.get().token())));
                 break;
             } catch (RuntimeException e) {
@@ -170,13 +170,13 @@ final class Job {
         return inbox.await(options.waitsForever() ? attempt.repeat().next() : attempt);
     }
 
-    private Supervision.Outcome runUnder(Lease lease) {
-        Supervision.Outcome outcome = new Supervision(options, lease, inbox, terminal).run();
+    private SupervisedRun.Outcome runUnder(Lease lease) {
+        SupervisedRun.Outcome outcome = new SupervisedRun(options, lease, inbox, terminal).run();
         if (release(lease)) {
             options.request().holdAtLeast().ifPresent(kept -> reportFinished(lease, kept));
         } else if (outcome.loss() == null) {
             String loss = "it was gone when the program exited with " + outcome.code();
-            outcome = new Supervision.Outcome(outcome.code(), loss, outcome.timedOut(), outcome.askedToEnd());
+            outcome = new SupervisedRun.Outcome(outcome.code(), loss, outcome.timedOut(), outcome.askedToEnd());
         }
         if (outcome.loss() != null) {
             terminal.say(lock + " was lost: " + outcome.loss());
@@ -206,10 +206,10 @@ final class Job {
                 .orElseThrow();
     }
 
-    private static int exitCode(Supervision.Outcome outcome) {
+    private static int exitCode(SupervisedRun.Outcome outcome) {
         if (outcome.loss() != null) {
-            return Exit.LOST;
+            return ExitCode.LOST;
         }
-        return outcome.timedOut() ? Exit.TIMED_OUT : outcome.code();
+        return outcome.timedOut() ? ExitCode.TIMED_OUT : outcome.code();
     }
 }

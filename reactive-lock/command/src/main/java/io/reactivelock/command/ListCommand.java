@@ -90,7 +90,7 @@ final class ListCommand implements Command {
         if (ageless > 0) {
             terminal.say(ageless + " not shown, because the store does not know their age");
         }
-        return Exit.OK;
+        return ExitCode.OK;
     }
 
     private static boolean isOldEnough(FoundLock found, Optional<Duration> least) {

@@ -50,7 +50,7 @@ public final class Main {
     private static int run(List<String> words, Terminal terminal, boolean ownsLog) {
         try {
             return dispatch(words, terminal, ownsLog);
-        } catch (Failure e) {
+        } catch (CommandFailure e) {
             terminal.say(String.valueOf(e.getMessage()));
             return e.code();
         }
@@ -59,7 +59,7 @@ public final class Main {
     private static int dispatch(List<String> words, Terminal terminal, boolean ownsLog) {
         // A name that this JVM could not decode would be another lock than on a machine that can.
         if (words.stream().anyMatch(word -> word.indexOf(0xfffd) >= 0)) {
-            throw Failure.usage("an argument is not UTF-8, or this machine lacks the locale C.UTF-8");
+            throw CommandFailure.usage("an argument is not UTF-8, or this machine lacks the locale C.UTF-8");
         }
         Arguments global = new Arguments(words, GLOBAL, true);
         List<String> rest = global.operands();
@@ -68,7 +68,7 @@ public final class Main {
         }
         if (rest.isEmpty()) {
             printHelp(global.has(HELP) ? terminal.out() : terminal.err());
-            return global.has(HELP) ? Exit.OK : Exit.USAGE;
+            return global.has(HELP) ? ExitCode.OK : ExitCode.USAGE;
         }
         Command command = find(rest.get(0));
         List<String> others = new ArrayList<>(words);
@@ -83,11 +83,11 @@ public final class Main {
             terminal.out().println("usage: rlock " + command.name() + " [options] " + command.operands());
             terminal.out().println(command.summary() + "\n");
             known.forEach(option -> terminal.out().println(option.helpLine()));
-            return Exit.OK;
+            return ExitCode.OK;
         }
         Stores stores = new Stores(arguments, terminal.environment());
         if (ownsLog) {
-            Log.install(terminal, stores, arguments.has(VERBOSE));
+            LogHandler.install(terminal, stores, arguments.has(VERBOSE));
         }
         return execute(command, arguments, stores, terminal);
     }
@@ -96,7 +96,7 @@ public final class Main {
         List<String> names = commands().stream().map(Command::name).toList();
         if (!names.contains(name)) {
             // The word is not quoted: it can be a URL with a password, whose option was forgotten.
-            throw Failure.usage("the command must be one of " + String.join(", ", names) + "; see rlock --help");
+            throw CommandFailure.usage("the command must be one of " + String.join(", ", names) + "; see rlock --help");
         }
         return commands().get(names.indexOf(name));
     }
@@ -104,14 +104,14 @@ public final class Main {
     private static int execute(Command command, Arguments arguments, Stores stores, Terminal terminal) {
         try {
             return command.run(arguments, stores, terminal);
-        } catch (Failure e) {
+        } catch (CommandFailure e) {
             throw e;
         } catch (IllegalArgumentException e) {
-            throw Failure.usage(stores.describe(e));
+            throw CommandFailure.usage(stores.describe(e));
         } catch (LockException | FencingException e) {
-            throw new Failure(Exit.UNAVAILABLE, stores.describe(e));
+            throw new CommandFailure(ExitCode.UNAVAILABLE, stores.describe(e));
         } catch (RuntimeException e) {
-            throw new Failure(Exit.INTERNAL, e.getClass().getName() + ": " + stores.describe(e));
+            throw new CommandFailure(ExitCode.INTERNAL, e.getClass().getName() + ": " + stores.describe(e));
         } finally {
             stores.close(terminal);
         }
@@ -120,7 +120,7 @@ public final class Main {
     private static int printVersion(PrintStream out) {
         String version = Main.class.getPackage().getImplementationVersion();
         out.println("rlock " + Objects.requireNonNullElse(version, "(not packaged)"));
-        return Exit.OK;
+        return ExitCode.OK;
     }
 
     private static void printHelp(PrintStream out) {

@@ -28,7 +28,7 @@ final class NativeSpawn {
      * Starts a command with this JVM's variables, its standard streams and the given descriptors. Throws {@link
      * LinkageError}, and starts nothing, if the native library cannot be loaded.
      */
-    static Child start(List<String> command, Set<Integer> descriptors) throws IOException {
+    static ChildProcess start(List<String> command, Set<Integer> descriptors) throws IOException {
         NativeLibrary c = NativeLibrary.getInstance(Platform.C_LIBRARY_NAME);
         Function waitpid = c.getFunction("waitpid");
         Pointer variables =
@@ -52,7 +52,7 @@ final class NativeSpawn {
         }
         ProcessHandle handle = ProcessHandle.of(pid.getValue()).orElseThrow();
         try {
-            return new Child(handle, CompletableFuture.supplyAsync(() -> await(waitpid, pid.getValue()), task -> {
+            return new ChildProcess(handle, CompletableFuture.supplyAsync(() -> await(waitpid, pid.getValue()), task -> {
                 Thread reaper = new Thread(task, "rlock-reaper");
                 reaper.setDaemon(true);
                 reaper.start();
@@ -78,6 +78,6 @@ final class NativeSpawn {
             }
         }
         int signal = status.getValue() & 0x7f;
-        return signal == 0 ? (status.getValue() >> 8) & 0xff : Exit.SIGNAL + signal;
+        return signal == 0 ? (status.getValue() >> 8) & 0xff : ExitCode.SIGNAL + signal;
     }
 }

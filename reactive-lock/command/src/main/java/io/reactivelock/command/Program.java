@@ -31,7 +31,7 @@ record Program(List<String> words) {
      *
      * @param session the words that put the program into its session
      */
-    Child startStopped(List<String> session, Lease lease, String id, Terminal terminal) throws IOException {
+    ChildProcess startStopped(List<String> session, Lease lease, String id, Terminal terminal) throws IOException {
         List<String> command = new ArrayList<>(session);
         command.addAll(List.of(Posix.SHELL, "-c", GATE, "rlock"));
         command.add("LOCK_NAME=" + lease.name());
@@ -54,6 +54,6 @@ record Program(List<String> words) {
             }
         }
         Process process = new ProcessBuilder(command).inheritIO().start();
-        return new Child(process.toHandle(), process.onExit().thenApply(Process::exitValue));
+        return new ChildProcess(process.toHandle(), process.onExit().thenApply(Process::exitValue));
     }
 }

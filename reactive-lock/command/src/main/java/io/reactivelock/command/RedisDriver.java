@@ -28,7 +28,7 @@ final class RedisDriver {
 
     private RedisDriver() {}
 
-    static Opened<LockBackend> backend(Address address, @Nullable String prefix) {
+    static OpenStore<LockBackend> backend(Address address, @Nullable String prefix) {
         if (address.kind() == StoreKind.CLUSTER) {
             RedisClusterClient client = clusterClient(address, ATTEMPT);
             return backend(RedisLockBackend.create(client), prefix, close(client));
@@ -40,22 +40,22 @@ final class RedisDriver {
         return backend(RedisLockBackend.create(uri(address)), prefix, Mono.empty());
     }
 
-    private static Opened<LockBackend> backend(RedisLockBackend plain, @Nullable String prefix, Mono<Void> close) {
-        return Opened.withoutSchema(prefix == null ? plain : plain.keyPrefix(prefix), close);
+    private static OpenStore<LockBackend> backend(RedisLockBackend plain, @Nullable String prefix, Mono<Void> close) {
+        return OpenStore.withoutSchema(prefix == null ? plain : plain.keyPrefix(prefix), close);
     }
 
-    static Opened<FencingGuard> guard(Address address) {
+    static OpenStore<FencingGuard> guard(Address address) {
         if (address.kind() == StoreKind.CLUSTER) {
-            RedisClusterClient client = clusterClient(address, Patience.FOR_GUARD.time());
+            RedisClusterClient client = clusterClient(address, FirstReplyWait.FOR_GUARD.time());
             return guard(client, () -> RedisFencingGuard.create(client.connect().reactive()));
         }
-        RedisClient client = client(address, withTimeout(uri(address), address, Patience.FOR_GUARD.time()));
+        RedisClient client = client(address, withTimeout(uri(address), address, FirstReplyWait.FOR_GUARD.time()));
         return guard(client, () -> RedisFencingGuard.create(client.connect().reactive()));
     }
 
-    private static Opened<FencingGuard> guard(AbstractRedisClient client, Supplier<FencingGuard> connect) {
+    private static OpenStore<FencingGuard> guard(AbstractRedisClient client, Supplier<FencingGuard> connect) {
         try {
-            return new Opened<>(connect.get(), Mono.empty(), close(client));
+            return new OpenStore<>(connect.get(), Mono.empty(), close(client));
         } catch (RuntimeException e) {
             close(client).block();
             throw e;

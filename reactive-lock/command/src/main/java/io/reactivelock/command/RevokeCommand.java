@@ -60,14 +60,14 @@ final class RevokeCommand implements Command {
         String name = arguments.operands(1, 1, this).get(0);
         String reason = arguments
                 .text(REASON)
-                .orElseThrow(() -> Failure.usage("a revocation needs a reason; add --reason TEXT"));
+                .orElseThrow(() -> CommandFailure.usage("a revocation needs a reason; add --reason TEXT"));
         Optional<Holder> from = arguments.text(FROM).map(Holder::parse);
         List<String> resources = arguments.has(RESOURCE) ? arguments.all(RESOURCE) : List.of(name);
         if (arguments.has(RESOURCE) && !stores.hasGuard()) {
-            throw Failure.usage("--resource needs a guard; set RLOCK_FENCE or --fence");
+            throw CommandFailure.usage("--resource needs a guard; set RLOCK_FENCE or --fence");
         }
         if (arguments.has(NOW) && arguments.has(AFTER_LEASE)) {
-            throw Failure.usage("--now and --after-lease exclude each other");
+            throw CommandFailure.usage("--now and --after-lease exclude each other");
         }
 
         Target target = find(stores.operations(), name, from);
@@ -90,7 +90,7 @@ final class RevokeCommand implements Command {
             revoked |= step.kind() != RevokeStep.Kind.ENDED && step.kind() != RevokeStep.Kind.CHECKED;
             print(step, arguments.has(Main.JSON), terminal);
         }
-        return revoked ? Exit.OK : Exit.NO;
+        return revoked ? ExitCode.OK : ExitCode.NO;
     }
 
     /** Returns the user and the host, as the log and the page show them. */
@@ -107,13 +107,13 @@ final class RevokeCommand implements Command {
                     .forEach(hold -> targets.add(new Target(found, hold)));
         }
         if (targets.isEmpty()) {
-            throw new Failure(
-                    Exit.NO,
+            throw new CommandFailure(
+                    ExitCode.NO,
                     "lock '" + name + "' is not held"
                             + from.map(holder -> " by " + holder).orElse(""));
         }
         if (targets.size() > 1) {
-            throw Failure.usage("'" + name + "' has " + targets.size()
+            throw CommandFailure.usage("'" + name + "' has " + targets.size()
                     + " holders; choose one with --from HOLDER, as rlock show prints it");
         }
         return targets.get(0);
@@ -143,7 +143,7 @@ final class RevokeCommand implements Command {
 
         String answer = new Scanner(terminal.in(), UTF_8).findWithinHorizon("[^\\r\\n]*", "yes ".length());
         if (answer == null || !answer.strip().matches("(?i)y|yes")) {
-            throw new Failure(Exit.NO, "nothing was revoked; scripts confirm with --yes");
+            throw new CommandFailure(ExitCode.NO, "nothing was revoked; scripts confirm with --yes");
         }
     }
 

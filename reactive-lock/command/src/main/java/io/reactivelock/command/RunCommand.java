@@ -43,7 +43,7 @@ final class RunCommand implements Command {
     public int run(Arguments arguments, Stores stores, Terminal terminal) {
         RunOptions options = RunOptions.parse(arguments, arguments.operands(2, Integer.MAX_VALUE, this));
         if (!Posix.hasShell()) {
-            throw new Failure(Exit.INTERNAL, "rlock run needs " + Posix.SHELL + "; on Windows, use WSL");
+            throw new CommandFailure(ExitCode.INTERNAL, "rlock run needs " + Posix.SHELL + "; on Windows, use WSL");
         }
         Inbox inbox = new Inbox();
         // The JVM keeps QUIT for its thread dump.

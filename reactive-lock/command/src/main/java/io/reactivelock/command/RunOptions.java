@@ -70,7 +70,7 @@ record RunOptions(
     /** The operands are the lock name, an optional {@code --}, the program and its arguments. */
     static RunOptions parse(Arguments arguments, List<String> operands) {
         if (List.of(NO_WAIT, WAIT, LEADER).stream().filter(arguments::has).count() > 1) {
-            throw Failure.usage("--no-wait, --wait and --leader exclude each other");
+            throw CommandFailure.usage("--no-wait, --wait and --leader exclude each other");
         }
         boolean tryOnce = arguments.has(NO_WAIT);
         Optional<Duration> wait = arguments.duration(WAIT);
@@ -89,7 +89,7 @@ record RunOptions(
                 arguments.has(LEADER),
                 arguments.has(END_LEFTOVERS),
                 arguments.has(Main.VERBOSE),
-                arguments.number(BUSY_CODE, 0, 255).orElse(Exit.BUSY),
+                arguments.number(BUSY_CODE, 0, 255).orElse(ExitCode.BUSY),
                 grace,
                 arguments.duration(MAX).orElse(null));
     }
@@ -101,10 +101,10 @@ record RunOptions(
                 .or(() -> keep.filter(time -> time.compareTo(DEFAULT_LEASE) > 0))
                 .orElse(DEFAULT_LEASE);
         if (lease.compareTo(SHORTEST_LEASE) < 0) {
-            throw Failure.usage("--lease must be at least 2s, but was " + text(lease));
+            throw CommandFailure.usage("--lease must be at least 2s, but was " + text(lease));
         }
         if (keep.isPresent() && keep.get().compareTo(lease) > 0) {
-            throw Failure.usage("--keep must be at most --lease (" + text(lease) + "), but was " + text(keep.get()));
+            throw CommandFailure.usage("--keep must be at most --lease (" + text(lease) + "), but was " + text(keep.get()));
         }
         LockRequest leased = request.leaseTime(lease);
         return keep.map(leased::holdAtLeast).orElse(leased);
@@ -114,7 +114,7 @@ record RunOptions(
         Duration third = lease.dividedBy(3);
         Duration grace = arguments.duration(GRACE).orElse(third.compareTo(DEFAULT_GRACE) < 0 ? third : DEFAULT_GRACE);
         if (grace.compareTo(lease.dividedBy(2)) > 0) {
-            throw Failure.usage(
+            throw CommandFailure.usage(
                     "--grace must be at most half of --lease (" + text(lease) + "), but was " + text(grace));
         }
         return grace;
@@ -127,17 +127,17 @@ record RunOptions(
         }
         Matcher share = SHARE.matcher(text.get());
         if (!share.matches()) {
-            throw Failure.usage("--permits must be N/LIMIT, such as 1/4, but was '" + text.get() + "'");
+            throw CommandFailure.usage("--permits must be N/LIMIT, such as 1/4, but was '" + text.get() + "'");
         }
         if (arguments.text(Stores.FENCE).filter(url -> !url.isEmpty()).isPresent()) {
-            throw Failure.usage("--permits and --fence exclude each other: a fence would reject the other holders");
+            throw CommandFailure.usage("--permits and --fence exclude each other: a fence would reject the other holders");
         }
         return request.permits(Integer.parseInt(share.group(1)), Integer.parseInt(share.group(2)));
     }
 
     private static Program program(List<String> words) {
         if (words.isEmpty() || words.get(0).isEmpty() || words.get(0).startsWith("-")) {
-            throw Failure.usage("a program must follow the lock name; the options of rlock come before the name");
+            throw CommandFailure.usage("a program must follow the lock name; the options of rlock come before the name");
         }
         return new Program(List.copyOf(words));
     }

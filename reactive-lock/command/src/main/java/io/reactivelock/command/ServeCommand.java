@@ -56,18 +56,18 @@ final class ServeCommand implements Command {
             terminal.out().println(server.uri());
             new CountDownLatch(1).await();
         } catch (IOException e) {
-            throw new Failure(Exit.UNAVAILABLE, "cannot listen on " + address + ": " + e.getMessage());
+            throw new CommandFailure(ExitCode.UNAVAILABLE, "cannot listen on " + address + ": " + e.getMessage());
         } catch (InterruptedException e) {
             // The flag stays cleared, so that the caller can wait for the connections to close.
             terminal.say("the server has stopped");
         }
-        return Exit.OK;
+        return ExitCode.OK;
     }
 
     private static InetSocketAddress address(String text) {
         Matcher parts = HOST_AND_PORT.matcher(text);
         if (!parts.matches()) {
-            throw Failure.usage("--listen must be HOST:PORT, such as " + DEFAULT_ADDRESS + ", but was '" + text + "'");
+            throw CommandFailure.usage("--listen must be HOST:PORT, such as " + DEFAULT_ADDRESS + ", but was '" + text + "'");
         }
         return new InetSocketAddress(parts.group(1), Integer.parseInt(parts.group(2)));
     }

@@ -49,8 +49,8 @@ final class ShowCommand implements Command {
             }
         }
         if (!held) {
-            throw new Failure(Exit.NO, "lock '" + name + "' is not held");
+            throw new CommandFailure(ExitCode.NO, "lock '" + name + "' is not held");
         }
-        return Exit.OK;
+        return ExitCode.OK;
     }
 }

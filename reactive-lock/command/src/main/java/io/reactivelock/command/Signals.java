@@ -34,7 +34,7 @@ final class Signals {
 
     /** Ends this JVM as INT has ended its program or its wait. Returns if that is not the cause of the exit code. */
     static void repeatInterrupt(int exitCode, Terminal terminal) {
-        if (interrupted && exitCode == Exit.SIGNAL + INT) {
+        if (interrupted && exitCode == ExitCode.SIGNAL + INT) {
             try {
                 new ProcessBuilder(Posix.SHELL, "-c", "kill -s INT $PPID")
                         .start()

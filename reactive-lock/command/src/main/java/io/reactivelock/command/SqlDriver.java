@@ -36,23 +36,23 @@ final class SqlDriver {
 
     private SqlDriver() {}
 
-    static Opened<LockBackend> backend(Address address) {
+    static OpenStore<LockBackend> backend(Address address) {
         ConnectionPool pool = pool(address);
         Mono<Void> closePool = Mono.defer(pool::disposeLater);
         if (address.kind() == StoreKind.POSTGRESQL) {
             PostgresLockBackend backend = PostgresLockBackend.create(pool);
-            return Opened.of(backend, Mono.defer(backend::createSchema), closePool);
+            return OpenStore.of(backend, Mono.defer(backend::createSchema), closePool);
         }
         MySqlLockBackend backend = MySqlLockBackend.create(pool);
-        return Opened.of(backend, Mono.defer(backend::createSchema), closePool);
+        return OpenStore.of(backend, Mono.defer(backend::createSchema), closePool);
     }
 
-    static Opened<FencingGuard> guard(Address address) {
+    static OpenStore<FencingGuard> guard(Address address) {
         ConnectionPool pool = pool(address);
         R2dbcFencingGuard guard = address.kind() == StoreKind.POSTGRESQL
                 ? R2dbcFencingGuard.create(pool)
                 : MySqlFencingGuard.create(pool);
-        return new Opened<>(guard, Mono.defer(guard::createSchema), Mono.defer(pool::disposeLater));
+        return new OpenStore<>(guard, Mono.defer(guard::createSchema), Mono.defer(pool::disposeLater));
     }
 
     private static ConnectionPool pool(Address address) {
@@ -60,7 +60,7 @@ final class SqlDriver {
                 .initialSize(0)
                 .maxSize(4)
                 .maxIdleTime(Duration.ofMinutes(1))
-                .maxCreateConnectionTime(Patience.FOR_STORE.time())
+                .maxCreateConnectionTime(FirstReplyWait.FOR_STORE.time())
                 .build());
     }
 

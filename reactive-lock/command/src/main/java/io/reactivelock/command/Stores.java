@@ -29,7 +29,7 @@ final class Stores {
     private final @Nullable Address store;
     private final @Nullable Address fence;
     private final @Nullable String prefix;
-    private final List<Opened<?>> opened = new ArrayList<>();
+    private final List<OpenStore<?>> opened = new ArrayList<>();
     private @Nullable LockBackend backend;
     private @Nullable FencingGuard guard;
 
@@ -58,7 +58,7 @@ final class Stores {
     /** Returns the store's address, whose {@code toString} has no password. */
     Address address() {
         if (store == null) {
-            throw Failure.usage("no store is given; set RLOCK_STORE or --store, such as redis://HOST:6379");
+            throw CommandFailure.usage("no store is given; set RLOCK_STORE or --store, such as redis://HOST:6379");
         }
         return store;
     }
@@ -72,8 +72,8 @@ final class Stores {
 
     /** Returns the backend once the store replies. A refusal is a reply: an operator can lack the right to ping. */
     LockBackend awaitBackend() {
-        Patience.FOR_STORE
-                .await(backend().ping().onErrorComplete(failure -> !Patience.mayPass(failure)))
+        FirstReplyWait.FOR_STORE
+                .await(backend().ping().onErrorComplete(failure -> !FirstReplyWait.mayPass(failure)))
                 .block();
         return backend();
     }
@@ -106,20 +106,20 @@ final class Stores {
 
     /** Fails unless the store replies. */
     void ping() {
-        Patience.FOR_STORE.await(backend().ping()).block();
+        FirstReplyWait.FOR_STORE.await(backend().ping()).block();
     }
 
-    private <T> T open(Address address, Supplier<Opened<T>> driver) {
+    private <T> T open(Address address, Supplier<OpenStore<T>> driver) {
         try {
-            Opened<T> result = driver.get();
+            OpenStore<T> result = driver.get();
             opened.add(result);
             return result.value();
-        } catch (Failure e) {
+        } catch (CommandFailure e) {
             throw e;
         } catch (IllegalArgumentException e) {
-            throw Failure.usage(address + ": " + describe(e));
+            throw CommandFailure.usage(address + ": " + describe(e));
         } catch (RuntimeException e) {
-            throw new Failure(Exit.UNAVAILABLE, address + ": " + describe(e));
+            throw new CommandFailure(ExitCode.UNAVAILABLE, address + ": " + describe(e));
         }
     }
 
@@ -157,7 +157,7 @@ final class Stores {
     /** Closes the drivers. A failure is only reported, because the command has its result. */
     void close(Terminal terminal) {
         try {
-            Mono.whenDelayError(opened.stream().map(Opened::close).toList()).block(CLOSE_TIMEOUT);
+            Mono.whenDelayError(opened.stream().map(OpenStore::close).toList()).block(CLOSE_TIMEOUT);
         } catch (RuntimeException e) {
             terminal.say("a connection was not closed: " + describe(e));
         }

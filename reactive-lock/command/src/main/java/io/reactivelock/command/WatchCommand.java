@@ -76,7 +76,7 @@ final class WatchCommand implements Command {
             }
             Mono.delay(pause, operations.scheduler()).block();
         }
-        return Exit.OK;
+        return ExitCode.OK;
     }
 
     private static Map<FoundLock.Key, FoundLock> read(Flux<FoundLock> look) {
@@ -85,7 +85,7 @@ final class WatchCommand implements Command {
                 .takeUntil(found -> locks.size() > MAX_LOCKS)
                 .blockLast();
         if (locks.size() > MAX_LOCKS) {
-            throw Failure.usage("watch follows at most " + MAX_LOCKS + " locks; give a longer prefix");
+            throw CommandFailure.usage("watch follows at most " + MAX_LOCKS + " locks; give a longer prefix");
         }
         return locks;
     }

@@ -141,7 +141,7 @@ class AddressTest {
     @CsvSource({"rsa2048, RSA PRIVATE KEY", "ecp256, EC PRIVATE KEY", "ecp256, ENCRYPTED PRIVATE KEY"})
     @DisplayName("names a client's key in any format of OpenSSL")
     void readsAClientKeyInEveryOpenSslFormat(Algorithm algorithm, String label, @TempDir Path folder) throws Exception {
-        X509Bundle client = Authority.named("client")
+        X509Bundle client = TestCertificates.named("client")
                 .algorithm(algorithm)
                 .setIsCertificateAuthority(true)
                 .buildSelfSigned();

@@ -40,7 +40,7 @@ final class Call {
             Stores stores = new Stores(arguments, terminal.environment());
             try {
                 return RunCommand.run(RunOptions.parse(arguments, arguments.operands()), stores, call.inbox, terminal);
-            } catch (Failure e) {
+            } catch (CommandFailure e) {
                 terminal.say(e.getMessage());
                 return e.code();
             } finally {

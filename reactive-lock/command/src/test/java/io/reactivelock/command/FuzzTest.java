@@ -58,7 +58,7 @@ class FuzzTest {
             T input = inputs.get();
             try {
                 parser.accept(input);
-            } catch (Failure | IllegalArgumentException e) {
+            } catch (CommandFailure | IllegalArgumentException e) {
                 assertThat(e).as("%s", input).isNotInstanceOf(NumberFormatException.class);
                 assertThat(e.getMessage()).as("%s", input).isNotBlank().hasSizeLessThan(1000);
                 refused++;
@@ -128,7 +128,7 @@ class FuzzTest {
             for (String start : List.of("redis://h", "postgres://u@h/d?options=-ca=b", "x")) {
                 String url = start + piece.repeat((Address.MAX_LENGTH - 40) / piece.length());
                 assertThat(catchThrowable(() -> SqlDriver.options(Address.parse(url, "--store"))))
-                        .matches(e -> e == null || e instanceof Failure || e instanceof IllegalArgumentException);
+                        .matches(e -> e == null || e instanceof CommandFailure || e instanceof IllegalArgumentException);
                 assertThatThrownBy(() -> Address.parse(url + url, "--store")).hasMessageContaining("at most 8192");
             }
         }

@@ -270,7 +270,7 @@ class LauncherTest {
                 Map.of("RLOCK_CACHE", cache.toString(), "RLOCK_JAVA_OPTIONS", "-Xlog:class+load"), call);
         assertThat(later.code()).isZero();
         assertThat(later.out() + later.err())
-                .contains("io.reactivelock.command.Supervision source: shared objects file");
+                .contains("io.reactivelock.command.SupervisedRun source: shared objects file");
     }
 
     @Test

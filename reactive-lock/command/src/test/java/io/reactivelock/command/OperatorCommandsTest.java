@@ -112,7 +112,7 @@ class OperatorCommandsTest {
     @Test
     @DisplayName("O1: show prints holder, token and fence, and ends with 1 for a free lock")
     void showPrintsHolderTokenAndFence() {
-        assertThat(new Call("", "show", name).code()).isEqualTo(Exit.NO);
+        assertThat(new Call("", "show", name).code()).isEqualTo(ExitCode.NO);
         FencingToken token = advanced(take(name, LONG));
 
         Call show = new Call("", "show", "--fence", REDIS.server().uri(), name);
@@ -127,7 +127,7 @@ class OperatorCommandsTest {
         FencingToken token = advanced(take(name, LONG));
         String[] words = {"revoke", "--fence", REDIS.server().uri(), "--reason", "it hangs", name};
         for (String answer : List.of("", "n\n", "yesterday\n")) {
-            assertThat(new Call(answer, words).code()).isEqualTo(Exit.NO);
+            assertThat(new Call(answer, words).code()).isEqualTo(ExitCode.NO);
         }
         advanced(token);
 
@@ -136,7 +136,7 @@ class OperatorCommandsTest {
         assertThat(revoke.err()).contains(token.holder().toString(), "[y/N]").doesNotContainIgnoringCase("warning");
         assertThat(revoke.out()).contains("rejects all tokens up to " + token.value(), "The lock is free.");
         assertThatThrownBy(() -> advanced(token)).isInstanceOf(StaleTokenException.class);
-        assertThat(new Call("y\n", words).code()).isEqualTo(Exit.NO);
+        assertThat(new Call("y\n", words).code()).isEqualTo(ExitCode.NO);
     }
 
     @Test
@@ -163,8 +163,8 @@ class OperatorCommandsTest {
             permits.tryAcquire(new AcquireCommand(name, holder, LONG, 0, 1, new Permits(1, 3)))
                     .block(PATIENCE);
         }
-        assertThat(new Call("", "revoke", "-y", name).code()).isEqualTo(Exit.USAGE);
-        assertThat(new Call("", "revoke", "-y", "--reason", "x", name).code()).isEqualTo(Exit.USAGE);
+        assertThat(new Call("", "revoke", "-y", name).code()).isEqualTo(ExitCode.USAGE);
+        assertThat(new Call("", "revoke", "-y", "--reason", "x", name).code()).isEqualTo(ExitCode.USAGE);
         assertThat(new Call("", "revoke", "-y", "--now", "--reason", "x", "--from=" + holders.get(0), name).code())
                 .isZero();
 
@@ -192,7 +192,7 @@ class OperatorCommandsTest {
 
     @Test
     void servesThePage() throws Exception {
-        assertThat(new Call("", "serve", "--listen", "8410").code()).isEqualTo(Exit.USAGE);
+        assertThat(new Call("", "serve", "--listen", "8410").code()).isEqualTo(ExitCode.USAGE);
         Call serve = new Call("", "serve", "--listen", "127.0.0.1:0", "--allow-revoke");
         try {
             await(serve::out, "\n");

@@ -316,7 +316,7 @@ class RunTest {
         Call call = new Call()
                 .start(
                         Map.of(),
-                        terminal -> new Supervision(options, lease, new Inbox(), terminal)
+                        terminal -> new SupervisedRun(options, lease, new Inbox(), terminal)
                                 .run()
                                 .code());
         scene.awaitStart();

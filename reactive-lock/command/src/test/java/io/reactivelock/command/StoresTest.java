@@ -129,7 +129,7 @@ class StoresTest {
         Call list = Call.main(variables, List.of("ls"));
         assertThat(list.code()).as(list.err()).isZero();
         assertThat(list.out()).contains(scene.name);
-        Opened<FencingGuard> guard = Drivers.guard(Address.parse(url, "the test"));
+        OpenStore<FencingGuard> guard = Drivers.guard(Address.parse(url, "the test"));
         FencingToken token = guard.value().highestToken(scene.name).block(PATIENCE);
         assertThat(scene.lines("token")).containsExactly(Long.toString(token.value()));
         Call revoke = Call.main(variables, List.of("revoke", "--yes", "--reason", "a test", scene.name));
@@ -164,7 +164,7 @@ class StoresTest {
     void getsATokenAboveAHigherFence() {
         String redis = RedisServer.shared().uri();
         long high = Long.MAX_VALUE / 4;
-        Opened<FencingGuard> guard = Drivers.guard(Address.parse(redis, "the test"));
+        OpenStore<FencingGuard> guard = Drivers.guard(Address.parse(redis, "the test"));
         guard.value()
                 .advance(scene.name, new FencingToken(high, new Holder(1, 1), scene.name))
                 .block(PATIENCE);

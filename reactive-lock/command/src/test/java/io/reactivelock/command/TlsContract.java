@@ -37,7 +37,7 @@ abstract class TlsContract {
     private static final String UNTRUSTED = "certification path|PKIX";
     private static final String MISNAMED = "(?i)subject alternative|verif";
 
-    Authority files;
+    TestCertificates files;
     private AutoCloseable server = () -> {};
 
     abstract AutoCloseable start() throws Exception;
@@ -56,7 +56,7 @@ abstract class TlsContract {
 
     @BeforeAll
     void startServer(@TempDir Path folder) throws Exception {
-        files = Authority.create(folder);
+        files = TestCertificates.create(folder);
         server = start();
     }
 
@@ -149,7 +149,7 @@ abstract class TlsContract {
     }
 
     private static Optional<String> attempt(String url) {
-        Opened<LockBackend> store = Drivers.backend(Address.parse(url, "the test"), null);
+        OpenStore<LockBackend> store = Drivers.backend(Address.parse(url, "the test"), null);
         Stores words = new Stores(new Arguments(List.of(), List.of(), false), Map.of());
         try {
             return store.value()

@@ -14,7 +14,7 @@ final class TlsTunnel implements AutoCloseable {
     private final ServerSocket listener;
     private final int serverPort;
 
-    TlsTunnel(Authority files, int serverPort) throws IOException {
+    TlsTunnel(TestCertificates files, int serverPort) throws IOException {
         Tls identity = new Tls(Tls.Mode.TUNNEL, null, files.file("server.pem").toString(), null, null);
         this.serverPort = serverPort;
         this.listener = Certificates.of(identity)

@@ -34,19 +34,19 @@ public final class LockOperations {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     private final LockBackend backend;
-    private final Store store;
+    private final StoreRequests store;
     private final NoteBoard notes;
     private final @Nullable FencingGuard guard;
 
     /** The backend with the notes. Permits use the notes of their locks' backend. */
     private final LockBackend owner;
 
-    private LockOperations(LockBackend backend, LockBackend owner, Timing timing, @Nullable FencingGuard guard) {
+    private LockOperations(LockBackend backend, LockBackend owner, ReplyTimer timer, @Nullable FencingGuard guard) {
         this.backend = backend;
         this.owner = owner;
         this.guard = guard;
-        store = new Store(backend.directory().orElseThrow(), guard, timing);
-        notes = new NoteBoard(owner, timing);
+        store = new StoreRequests(backend.directory().orElseThrow(), guard, timer);
+        notes = new NoteBoard(owner, timer);
     }
 
     /**
@@ -61,7 +61,7 @@ public final class LockOperations {
             throw new IllegalArgumentException("the backend must have a directory of its locks, but "
                     + backend.getClass().getName() + " has none");
         }
-        return new LockOperations(backend, backend, new Timing(Schedulers.parallel(), DEFAULT_TIMEOUT), null);
+        return new LockOperations(backend, backend, new ReplyTimer(Schedulers.parallel(), DEFAULT_TIMEOUT), null);
     }
 
     /**
@@ -71,7 +71,7 @@ public final class LockOperations {
      * @return the new view
      */
     public LockOperations guard(FencingGuard guard) {
-        return new LockOperations(backend, owner, store.timing(), Objects.requireNonNull(guard, "guard"));
+        return new LockOperations(backend, owner, store.timer(), Objects.requireNonNull(guard, "guard"));
     }
 
     /**
@@ -81,14 +81,14 @@ public final class LockOperations {
      * @return the new view
      */
     public LockOperations scheduler(Scheduler scheduler) {
-        Timing timing = new Timing(
-                Objects.requireNonNull(scheduler, "scheduler"), store.timing().timeout());
-        return new LockOperations(backend, owner, timing, guard);
+        ReplyTimer timer = new ReplyTimer(
+                Objects.requireNonNull(scheduler, "scheduler"), store.timer().timeout());
+        return new LockOperations(backend, owner, timer, guard);
     }
 
     /** {@return the scheduler for timeouts and waits} */
     public Scheduler scheduler() {
-        return store.timing().scheduler();
+        return store.timer().scheduler();
     }
 
     /**
@@ -101,7 +101,7 @@ public final class LockOperations {
         if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
             throw new IllegalArgumentException("the timeout must be from 1 ms to 1 day, but was " + timeout);
         }
-        return new LockOperations(backend, owner, new Timing(scheduler(), timeout), guard);
+        return new LockOperations(backend, owner, new ReplyTimer(scheduler(), timeout), guard);
     }
 
     /**
@@ -111,7 +111,7 @@ public final class LockOperations {
     public Optional<LockOperations> permits() {
         return backend.permits()
                 .filter(permits -> permits.directory().isPresent())
-                .map(permits -> new LockOperations(permits, owner, store.timing(), null));
+                .map(permits -> new LockOperations(permits, owner, store.timer(), null));
     }
 
     /** {@return whether this view has a guard} */

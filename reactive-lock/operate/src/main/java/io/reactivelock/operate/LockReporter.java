@@ -48,7 +48,7 @@ public final class LockReporter implements LockObserver, FencingGuardObserver {
     LockReporter(LockBackend backend, ClientInfo info, Scheduler clock) {
         this.info = info;
         this.clock = clock;
-        notes = new NoteBoard(backend, new Timing(clock, TIMEOUT));
+        notes = new NoteBoard(backend, new ReplyTimer(clock, TIMEOUT));
         nextDescription = new AtomicLong(clock.now(TimeUnit.NANOSECONDS));
         nextRefusal = new AtomicLong(nextDescription.get());
     }

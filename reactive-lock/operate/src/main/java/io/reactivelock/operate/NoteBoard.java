@@ -20,7 +20,7 @@ import reactor.util.Loggers;
  * The descriptions of clients and the recent events, in the store's notes. A store without notes keeps neither. Notes
  * cannot be listed, so events share a fixed set of names, and a reader reads them all. (O7)
  */
-record NoteBoard(LockBackend backend, Timing timing) {
+record NoteBoard(LockBackend backend, ReplyTimer timer) {
     private static final Logger LOG = Loggers.getLogger(LockOperations.class);
     private static final Duration CLIENT_KEPT = Duration.ofHours(2);
     private static final Duration EVENT_KEPT = Duration.ofDays(1);
@@ -92,12 +92,12 @@ record NoteBoard(LockBackend backend, Timing timing) {
     }
 
     private Mono<LockNote> read(String name) {
-        return Mono.justOrEmpty(backend.notes()).flatMap(notes -> timing.limited("", notes.read(name)));
+        return Mono.justOrEmpty(backend.notes()).flatMap(notes -> timer.limited("", notes.read(name)));
     }
 
     private Mono<Void> write(String name, long token, NoteText text, Duration kept) {
         return Mono.justOrEmpty(backend.notes())
-                .flatMap(notes -> timing.limited("", notes.write(name, token, text.format(), kept)))
+                .flatMap(notes -> timer.limited("", notes.write(name, token, text.format(), kept)))
                 .then();
     }
 

@@ -32,12 +32,12 @@ final class Revoker {
     /** The operator's clock may run faster than the holder's, by as much as the default drift margin. (B16) */
     private static final int DRIFT_DIVISOR = 50;
 
-    private final Store store;
+    private final StoreRequests store;
     private final NoteBoard notes;
     private final Revocation revocation;
     private final String name;
 
-    Revoker(Store store, NoteBoard notes, Revocation revocation) {
+    Revoker(StoreRequests store, NoteBoard notes, Revocation revocation) {
         this.store = store;
         this.notes = notes;
         this.revocation = revocation;
@@ -105,7 +105,7 @@ final class Revoker {
             Duration wait = remaining.plus(remaining.dividedBy(DRIFT_DIVISOR)).plusMillis(5);
             String message = "Waiting " + wait.plusMillis(999).toSeconds() + " s, until the lease would have ended.";
             return Mono.just(new RevokeStep(Kind.WAITING, message))
-                    .concatWith(Mono.delay(wait, store.timing().scheduler()).then(Mono.empty()));
+                    .concatWith(Mono.delay(wait, store.timer().scheduler()).then(Mono.empty()));
         });
     }
 

@@ -41,20 +41,20 @@ public final class LockPage {
 
     private final LockOperations operations;
     private final Document document;
-    private final List<Source> sources;
-    private final Clients clients;
-    private final Audience audience;
-    private final Gate lookups = new Gate(32, "look-ups");
-    private final Gate searches = new Gate(4, "searches");
-    private final Gate revocations = new Gate(64, "revocations");
+    private final List<LockSource> sources;
+    private final ClientInfoCache clients;
+    private final OverviewOnDemand overview;
+    private final RequestLimit lookups = new RequestLimit(32, "look-ups");
+    private final RequestLimit searches = new RequestLimit(4, "searches");
+    private final RequestLimit revocations = new RequestLimit(64, "revocations");
     private final Map<String, Disposable> waits = new ConcurrentHashMap<>();
 
     private LockPage(LockOperations operations, String store) {
         this.operations = operations;
         document = new Document(store);
-        sources = Source.allOf(operations);
-        clients = new Clients(sources.get(0));
-        audience = new Audience(sources, clients);
+        sources = LockSource.allOf(operations);
+        clients = new ClientInfoCache(sources.get(0));
+        overview = new OverviewOnDemand(sources, clients);
     }
 
     /**
@@ -148,7 +148,7 @@ public final class LockPage {
         }
         Holder holder = Holder.parse(required(fields, "holder"));
         long token = token(fields);
-        Source source = source(fields);
+        LockSource source = source(fields);
         List<String> resources = List.of(fields.getOrDefault("resources", name).split("\n", -1));
         if (resources.stream().anyMatch(viewer::hides)) {
             return refused(403, "a masked name cannot be fenced off");
@@ -159,16 +159,16 @@ public final class LockPage {
         Revocation revocation = Revocation.of(name, holder, token, required(fields, "reason"))
                 .by(operator)
                 .resources(resources);
-        Mono<Release> release = fields.containsKey("release")
-                ? Mono.just(Release.parse(required(fields, "release")))
-                : clients.describe(holder).map(Release::defaultFor);
+        Mono<ReleaseMoment> release = fields.containsKey("release")
+                ? Mono.just(ReleaseMoment.parse(required(fields, "release")))
+                : clients.describe(holder).map(ReleaseMoment::defaultFor);
         String grant = source.kind() + " " + token + " " + name;
-        return new Freeing(source, viewer)
+        return new PageRevocation(source, viewer)
                 .start(release.map(choice -> choice.applyTo(revocation)), grant, revocations, waits);
     }
 
     private Json overview(PageViewer viewer) {
-        return audience.look()
+        return overview.look()
                 .json(viewer)
                 .put("canList", operations.canList())
                 .put("hasNotes", operations.hasNotes())
@@ -178,8 +178,8 @@ public final class LockPage {
                 .put("hint", viewer.hint());
     }
 
-    private Source source(Map<String, String> values) {
-        String kind = values.getOrDefault("kind", Source.LOCK);
+    private LockSource source(Map<String, String> values) {
+        String kind = values.getOrDefault("kind", LockSource.LOCK);
         return sources.stream()
                 .filter(source -> source.kind().equals(kind))
                 .findFirst()

@@ -51,7 +51,7 @@ public final class LockPageServer implements AutoCloseable {
     private final String key;
     private final Pattern ownHosts;
     private final Semaphore streams = new Semaphore(MAX_STREAMS);
-    private final Workers workers;
+    private final ServerThreads workers;
     private final HttpServer server;
     private final URI uri;
 
@@ -86,7 +86,7 @@ public final class LockPageServer implements AutoCloseable {
         ownHosts = Pattern.compile(
                 "(localhost|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]|" + names + ")(:\\d{1,5})?",
                 Pattern.CASE_INSENSITIVE);
-        workers = new Workers(THREADS, requestTime);
+        workers = new ServerThreads(THREADS, requestTime);
         server = HttpServer.create(address, 0);
         uri = URI.create("http://" + host(address.getAddress()) + ":"
                 + server.getAddress().getPort() + "/" + (operator == null ? "" : "#key=" + key));
@@ -179,8 +179,8 @@ public final class LockPageServer implements AutoCloseable {
 
     private void handle(HttpExchange http) throws IOException {
         PageReply reply;
-        try (Inbox<PageReply> inbox = Inbox.of(reply(http).flux())) {
-            reply = inbox.next().orElseThrow();
+        try (WorkerSubscriber<PageReply> replies = WorkerSubscriber.of(reply(http).flux())) {
+            reply = replies.next().orElseThrow();
         }
         if (!reply.isStream()) {
             send(http, reply);
@@ -205,7 +205,7 @@ public final class LockPageServer implements AutoCloseable {
         http.sendResponseHeaders(reply.status(), reply.isStream() ? CHUNKED : body.length);
         OutputStream out = http.getResponseBody();
         out.write(body);
-        try (Inbox<String> events = Inbox.of(reply.stream().take(EVENTS_PER_STREAM))) {
+        try (WorkerSubscriber<String> events = WorkerSubscriber.of(reply.stream().take(EVENTS_PER_STREAM))) {
             for (Optional<String> event = events.next(); event.isPresent(); event = events.next()) {
                 out.write(event.get().getBytes(StandardCharsets.UTF_8));
                 out.flush();

@@ -12,7 +12,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The reads of a single viewer. They keep no state between requests, so any instance can answer the next one. */
-record Lookups(Source source, Clients clients, PageViewer viewer) {
+record Lookups(LockSource source, ClientInfoCache clients, PageViewer viewer) {
     static final int MAX_ROWS = 50;
 
     /** A viewer waits for a search, so it rests less than a pass does. */
@@ -69,7 +69,7 @@ record Lookups(Source source, Clients clients, PageViewer viewer) {
         }
         return json(Flux.fromIterable(names)
                 .filter(name -> !viewer.hides(name))
-                .flatMapSequential(source::inspect, Survey.CONCURRENT_READS));
+                .flatMapSequential(source::inspect, Overview.CONCURRENT_READS));
     }
 
     /** Searches for a short time. The browser continues at the returned cursor, or cancels by asking no more. */
@@ -78,7 +78,7 @@ record Lookups(Source source, Clients clients, PageViewer viewer) {
             throw new IllegalArgumentException("a viewer with masked names must send no cursor");
         }
         long deadline = source.now() + (viewer.hidesSome() ? SEARCH_TIME_WITHOUT_CURSOR : SEARCH_TIME).toMillis();
-        Map<String, Sighting> found = new LinkedHashMap<>();
+        Map<String, LockSnapshot> found = new LinkedHashMap<>();
         // The time and the end of a search by prefix would tell whether masked names have that prefix.
         return source.steps(viewer.hidesSome() ? "" : prefix, cursor, REST)
                 .doOnNext(step -> step.locks().forEach(lock -> keep(lock, prefix, found)))
@@ -93,13 +93,13 @@ record Lookups(Source source, Clients clients, PageViewer viewer) {
     }
 
     /** Keeps one lock more than the browser gets, to tell a full result from a complete one. */
-    private void keep(ListedLock lock, String prefix, Map<String, Sighting> found) {
+    private void keep(ListedLock lock, String prefix, Map<String, LockSnapshot> found) {
         if (found.size() <= MAX_ROWS && lock.name().startsWith(prefix) && !viewer.hides(lock.name())) {
-            found.put(lock.name(), new Sighting(source, lock, source.now()));
+            found.put(lock.name(), new LockSnapshot(source, lock, source.now()));
         }
     }
 
-    private Mono<Json> json(Flux<Sighting> locks) {
+    private Mono<Json> json(Flux<LockSnapshot> locks) {
         return locks.concatMap(seen -> Row.brief(seen, clients))
                 .map(row -> row.json(viewer))
                 .collectList()

@@ -14,17 +14,17 @@ final class Ranking {
     private static final int AWAITED_ROWS = 14;
 
     /** An order by name would tell a viewer about masked names. The key only keeps the locks of one holder apart. */
-    private static final Comparator<Sighting> TIES =
-            Comparator.comparing(Sighting::firstHolder).thenComparing(Sighting::key);
+    private static final Comparator<LockSnapshot> TIES =
+            Comparator.comparing(LockSnapshot::firstHolder).thenComparing(LockSnapshot::key);
 
-    private final TreeSet<Sighting> awaited = new TreeSet<>(Comparator.comparingLong(Sighting::awaitedSince)
+    private final TreeSet<LockSnapshot> awaited = new TreeSet<>(Comparator.comparingLong(LockSnapshot::awaitedSince)
             .thenComparingLong(seen -> -seen.lock().waiting())
-            .thenComparingLong(Sighting::heldSince)
+            .thenComparingLong(LockSnapshot::heldSince)
             .thenComparing(TIES));
-    private final TreeSet<Sighting> held =
-            new TreeSet<>(Comparator.comparingLong(Sighting::heldSince).thenComparing(TIES));
+    private final TreeSet<LockSnapshot> held =
+            new TreeSet<>(Comparator.comparingLong(LockSnapshot::heldSince).thenComparing(TIES));
 
-    void add(Sighting seen) {
+    void add(LockSnapshot seen) {
         if (seen.lock().waiting() > 0) {
             keep(awaited, seen, AWAITED_ROWS);
         }
@@ -33,7 +33,7 @@ final class Ranking {
         }
     }
 
-    List<Sighting> rows() {
+    List<LockSnapshot> rows() {
         TreeSet<String> listed = new TreeSet<>();
         return Stream.concat(awaited.stream(), held.stream())
                 .filter(seen -> listed.add(seen.key()))
@@ -41,7 +41,7 @@ final class Ranking {
                 .toList();
     }
 
-    private static void keep(NavigableSet<Sighting> best, Sighting seen, int size) {
+    private static void keep(NavigableSet<LockSnapshot> best, LockSnapshot seen, int size) {
         if (best.size() == size && best.comparator().compare(seen, best.last()) > 0) {
             return;
         }

@@ -15,19 +15,19 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A lock as the browser gets it: a bounded number of its holds and waiters, and their clients in words. */
-record Row(Sighting seen, List<ListedHold> holds, List<ListedWaiter> waiters, Map<Long, Optional<ClientInfo>> clients) {
+record Row(LockSnapshot seen, List<ListedHold> holds, List<ListedWaiter> waiters, Map<Long, Optional<ClientInfo>> clients) {
     private static final int DETAILED_HOLDS = 50;
 
     /** Returns the row of a table, with the oldest hold and the first waiter. */
-    static Mono<Row> brief(Sighting seen, Clients clients) {
+    static Mono<Row> brief(LockSnapshot seen, ClientInfoCache clients) {
         return describe(seen, 1, 1, clients);
     }
 
-    static Mono<Row> detailed(Sighting seen, Clients clients) {
+    static Mono<Row> detailed(LockSnapshot seen, ClientInfoCache clients) {
         return describe(seen, DETAILED_HOLDS, ListedLock.SHOWN_WAITERS, clients);
     }
 
-    private static Mono<Row> describe(Sighting seen, int maxHolds, int maxWaiters, Clients clients) {
+    private static Mono<Row> describe(LockSnapshot seen, int maxHolds, int maxWaiters, ClientInfoCache clients) {
         List<ListedHold> holds = seen.oldestHolds(maxHolds);
         List<ListedWaiter> waiters =
                 seen.lock().firstWaiters().stream().limit(maxWaiters).toList();
@@ -71,10 +71,10 @@ record Row(Sighting seen, List<ListedHold> holds, List<ListedWaiter> waiters, Ma
     }
 
     /** The client of a revoked grant is no longer known, and an earlier operator may have chosen to wait. */
-    private Release release(ListedHold hold) {
+    private ReleaseMoment release(ListedHold hold) {
         return hold.isRevoked()
-                ? Release.LEASE
-                : Release.defaultFor(clients.getOrDefault(hold.holder().client(), Optional.empty()));
+                ? ReleaseMoment.LEASE
+                : ReleaseMoment.defaultFor(clients.getOrDefault(hold.holder().client(), Optional.empty()));
     }
 
     private Json json(ListedWaiter waiter, PageViewer viewer) {

@@ -1,7 +1,7 @@
 package io.reactivelock.operate.page;
 
-import static io.reactivelock.operate.page.Patience.PATIENCE;
-import static io.reactivelock.operate.page.Patience.eventually;
+import static io.reactivelock.operate.page.Conditions.PATIENCE;
+import static io.reactivelock.operate.page.Conditions.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -147,7 +147,7 @@ class LockPageServerTest {
         server = LockPageServer.start(page);
         Socket stream = send(STREAM);
         assertThat(status(stream)).isEqualTo(200);
-        assertThat(threadsSince(before)).contains(Workers.NAME, "HTTP-Dispatcher");
+        assertThat(threadsSince(before)).contains(ServerThreads.NAME, "HTTP-Dispatcher");
 
         server.close();
 
@@ -160,7 +160,7 @@ class LockPageServerTest {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> !before.contains(thread))
                 .map(Thread::getName)
-                .filter(name -> name.matches(Workers.NAME + "|HTTP-Dispatcher|server-timer.?|.*-timeout-task"));
+                .filter(name -> name.matches(ServerThreads.NAME + "|HTTP-Dispatcher|server-timer.?|.*-timeout-task"));
     }
 
     private static String key(LockPageServer server) {

@@ -105,7 +105,7 @@ class OverviewTest extends PageScene {
         assertThat(store.passes).hasValue(10);
 
         viewers.forEach(Disposable::dispose);
-        time.advanceTimeBy(Audience.PATIENCE.plusSeconds(1));
+        time.advanceTimeBy(OverviewOnDemand.IDLE_TIME.plusSeconds(1));
         int requests = store.steps.get() + store.inspections.get();
         seconds(60);
         assertThat(store.steps.get() + store.inspections.get()).isEqualTo(requests);
@@ -124,7 +124,7 @@ class OverviewTest extends PageScene {
                 .thenRequest(10)
                 .consumeNextWith(events::add)
                 .expectComplete()
-                .verify(Patience.PATIENCE);
+                .verify(Conditions.PATIENCE);
         assertThat(events).allMatch(event -> event.matches("data:\\{.*}\n\n"));
     }
 

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One lock at the time when the page read it.
  *
- * @param at the time of the reading, by {@link Source#now()}
+ * @param at the time of the reading, by {@link LockSource#now()}
  */
-record Sighting(Source source, ListedLock lock, long at) {
+record LockSnapshot(LockSource source, ListedLock lock, long at) {
     /** Sorts after every known time. */
     static final long UNKNOWN = Long.MAX_VALUE;
 

@@ -1,7 +1,7 @@
 package io.reactivelock.command;
 
 /** The exit codes of {@code rlock} itself. They follow sysexits.h, the shell and timeout(1). */
-final class Exit {
+final class ExitCode {
     static final int OK = 0;
 
     /** The lock is not held, or the operator declined. */
@@ -26,5 +26,5 @@ final class Exit {
     /** The number of the signal is added. */
     static final int SIGNAL = 128;
 
-    private Exit() {}
+    private ExitCode() {}
 }

@@ -9,12 +9,12 @@ import java.util.function.Predicate;
  * The processes of a program whose {@link Watchdog} has failed. This class finds them by the watchdog's rules, but
  * starts no process or thread, because a limit on processes can be the cause. Not thread-safe. (O8)
  */
-final class Leftovers {
+final class UnwatchedProcesses {
     private final ProcessHandle program;
     private final String mark;
     private final Set<ProcessHandle> known = new HashSet<>();
 
-    Leftovers(ProcessHandle program, String id) {
+    UnwatchedProcesses(ProcessHandle program, String id) {
         this.program = program;
         mark = Watchdog.mark(id) + "=";
         known.add(program);

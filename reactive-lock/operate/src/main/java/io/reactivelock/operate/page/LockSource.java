@@ -14,16 +14,16 @@ import reactor.core.publisher.Mono;
  *
  * @param kind {@code lock} or {@code permits}, as the browser names it
  */
-record Source(String kind, LockOperations operations) {
+record LockSource(String kind, LockOperations operations) {
     static final String LOCK = "lock";
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
 
     /** Returns the locks, and then the permits if the store has them. */
-    static List<Source> allOf(LockOperations operations) {
-        Source locks = new Source(LOCK, operations);
+    static List<LockSource> allOf(LockOperations operations) {
+        LockSource locks = new LockSource(LOCK, operations);
         return operations
                 .permits()
-                .map(permits -> List.of(locks, new Source("permits", permits)))
+                .map(permits -> List.of(locks, new LockSource("permits", permits)))
                 .orElse(List.of(locks));
     }
 
@@ -40,8 +40,8 @@ record Source(String kind, LockOperations operations) {
         return Mono.delay(time, operations.scheduler());
     }
 
-    Mono<Sighting> inspect(String name) {
-        return operations.inspect(name).map(lock -> new Sighting(this, lock, now()));
+    Mono<LockSnapshot> inspect(String name) {
+        return operations.inspect(name).map(lock -> new LockSnapshot(this, lock, now()));
     }
 
     /**

@@ -13,19 +13,19 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** An operator's requests to the lock store and to the guard's storage, each with a timeout. */
-record Store(LockDirectory directory, @Nullable FencingGuard guard, Timing timing) {
+record StoreRequests(LockDirectory directory, @Nullable FencingGuard guard, ReplyTimer timer) {
     boolean canList() {
         return directory.listing().isPresent();
     }
 
     Mono<ListedLock> inspect(String name) {
-        return timing.limited(name, directory.inspect(name));
+        return timer.limited(name, directory.inspect(name));
     }
 
     Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         return directory
                 .listing()
-                .map(listing -> timing.limited("", listing.list(prefix, cursor)))
+                .map(listing -> timer.limited("", listing.list(prefix, cursor)))
                 .orElseGet(() -> Mono.error(() -> new LockBackendException(
                         "",
                         LockBackendException.Kind.PERMANENT,
@@ -34,11 +34,11 @@ record Store(LockDirectory directory, @Nullable FencingGuard guard, Timing timin
     }
 
     Mono<Boolean> revoke(String name, ListedHold hold) {
-        return timing.limited(name, directory.revoke(name, hold)).single();
+        return timer.limited(name, directory.revoke(name, hold)).single();
     }
 
     Mono<Void> release(String name, ListedHold hold) {
-        return timing.limited(name, directory.release(name, hold));
+        return timer.limited(name, directory.release(name, hold));
     }
 
     Mono<FencingToken> fence(String resource) {
@@ -53,11 +53,11 @@ record Store(LockDirectory directory, @Nullable FencingGuard guard, Timing timin
     }
 
     private <T> Mono<T> limited(FencingGuard guard, Mono<T> request) {
-        Duration limit = timing.timeout().plus(guard.options().lockTimeout());
+        Duration limit = timer.timeout().plus(guard.options().lockTimeout());
         Mono<T> silence = Mono.error(() -> new FencingGuardException(
                 FencingGuardException.Kind.UNKNOWN,
                 "the guard's storage did not reply within " + limit.toMillis() + " ms",
                 null));
-        return request.timeout(limit, silence, timing.scheduler()).onErrorStop(); // G11
+        return request.timeout(limit, silence, timer.scheduler()).onErrorStop(); // G11
     }
 }

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * sends KILL if this JVM is stopped or dead. {@code --max} and a reported loss lead to the same two signals, only
  * earlier. Processes that outlive the program finish under the lease, as they do under flock.
  */
-final class Supervision {
+final class SupervisedRun {
     /**
-     * @param code the program's exit code, or {@link Exit#CUT} in place of a success whose processes were ended
+     * @param code the program's exit code, or {@link ExitCode#CUT} in place of a success whose processes were ended
      * @param loss why the lease cannot be trusted, or null
      * @param askedToEnd whether the program got a TERM or INT from outside
      */
@@ -54,7 +54,7 @@ final class Supervision {
     private long deadline = System.nanoTime();
     private long watchdogDeadline = deadline;
 
-    Supervision(RunOptions options, Lease lease, Inbox inbox, Terminal terminal) {
+    SupervisedRun(RunOptions options, Lease lease, Inbox inbox, Terminal terminal) {
         this.options = options;
         this.lease = lease;
         this.inbox = inbox;
@@ -67,10 +67,10 @@ final class Supervision {
         synchronized (running) {
             lease.lost().subscribe(this::delayRelease);
             try {
-                int code = awaitFullLease() ? supervise() : Exit.LOST;
+                int code = awaitFullLease() ? supervise() : ExitCode.LOST;
                 return new Outcome(code, loss, timedOut, askedToEnd);
             } catch (IOException e) {
-                throw new Failure(Exit.INTERNAL, "the program cannot be supervised: " + e.getMessage());
+                throw new CommandFailure(ExitCode.INTERNAL, "the program cannot be supervised: " + e.getMessage());
             }
         }
     }
@@ -98,12 +98,12 @@ final class Supervision {
         try (Watchdog watchdog = new Watchdog(id, WATCHDOG_REPLY_TIME)) {
             // A new session makes orphans recognisable, but would take the terminal from the program.
             List<String> session = Posix.hasTerminal() ? List.of() : Posix.newSession();
-            Child program = options.program().startStopped(session, lease, id, terminal);
+            ChildProcess program = options.program().startStopped(session, lease, id, terminal);
             boolean ended = false;
             try {
                 var unused = program.exit().thenRun(inbox::wake);
                 watchdog.adopt(program.handle().pid());
-                try (Relay relay = new Relay(inbox, watchdog, program, session)) {
+                try (SignalRelay relay = new SignalRelay(inbox, watchdog, program, session)) {
                     watch(program, watchdog, relay);
                     end(watchdog, relay);
                     askedToEnd = relay.askedToEnd();
@@ -116,12 +116,12 @@ final class Supervision {
                 }
             }
             int code = program.exit().join();
-            return cut && code == Exit.OK ? Exit.CUT : code;
+            return cut && code == ExitCode.OK ? ExitCode.CUT : code;
         }
     }
 
     /** Returns when the program and its processes have exited, or must be ended. */
-    private void watch(Child program, Watchdog watchdog, Relay relay) throws IOException {
+    private void watch(ChildProcess program, Watchdog watchdog, SignalRelay relay) throws IOException {
         if (!mayRun(watchdog)) {
             watchdog.killAll();
             return;
@@ -138,7 +138,7 @@ final class Supervision {
     }
 
     /** Returns after two empty searches in a row, because one search can miss a process that forks and exits. */
-    private void awaitLeftovers(Child program, Watchdog watchdog, Relay relay) throws IOException {
+    private void awaitLeftovers(ChildProcess program, Watchdog watchdog, SignalRelay relay) throws IOException {
         long exited = System.nanoTime();
         long nextSearch = exited;
         boolean announced = false;
@@ -168,9 +168,9 @@ final class Supervision {
     }
 
     /** The workers of a dead service must not keep its standby waiting, and a request to end covers all processes. */
-    private boolean mayLinger(Child program, Relay relay, Duration waited) {
+    private boolean mayLinger(ChildProcess program, SignalRelay relay, Duration waited) {
         return !(relay.askedToEnd() || options.leader())
-                || (program.exit().join() == Exit.OK && waited.compareTo(options.grace()) < 0);
+                || (program.exit().join() == ExitCode.OK && waited.compareTo(options.grace()) < 0);
     }
 
     private boolean hasTime() {
@@ -190,7 +190,7 @@ final class Supervision {
         return loss == null;
     }
 
-    private void end(Watchdog watchdog, Relay relay) throws IOException {
+    private void end(Watchdog watchdog, SignalRelay relay) throws IOException {
         long endOfGrace = System.nanoTime() + options.grace().toNanos();
         int left = watchdog.signalAll("TERM");
         if (left > 0 && loss != null) {
@@ -221,8 +221,8 @@ final class Supervision {
     }
 
     /** Returns after two empty searches in a row. Until then, the client renews the lease. */
-    private void killWithoutWatchdog(Child program) {
-        Leftovers leftovers = new Leftovers(program.handle(), id);
+    private void killWithoutWatchdog(ChildProcess program) {
+        UnwatchedProcesses leftovers = new UnwatchedProcesses(program.handle(), id);
         int emptySearches = 0;
         for (int kills = 1; emptySearches < 2; kills++) {
             emptySearches = leftovers.kill() ? emptySearches + 1 : 0;

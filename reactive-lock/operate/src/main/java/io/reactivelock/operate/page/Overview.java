@@ -23,7 +23,7 @@ import reactor.core.publisher.Mono;
  *
  * A failed run leaves the earlier result in place, and adds a problem until a run succeeds. Thread-safe.
  */
-final class Survey {
+final class Overview {
     /** A pass waits for the store during a fifth of its time. */
     private static final int REST = 4;
 
@@ -35,20 +35,20 @@ final class Survey {
     /** Keeps the page from taking every connection of a pool. */
     static final int CONCURRENT_READS = 2;
 
-    private final List<Source> sources;
-    private final Source locks;
-    private final Clients clients;
+    private final List<LockSource> sources;
+    private final LockSource locks;
+    private final ClientInfoCache clients;
     private final Map<String, Throwable> problems = new ConcurrentSkipListMap<>();
-    private volatile Tally running;
-    private volatile @Nullable Tally complete;
+    private volatile PassCounts running;
+    private volatile @Nullable PassCounts complete;
     private volatile @Nullable List<Row> rows;
     private volatile @Nullable List<LockEvent> events;
 
-    Survey(List<Source> sources, Clients clients) {
+    Overview(List<LockSource> sources, ClientInfoCache clients) {
         this.sources = sources;
         this.clients = clients;
         locks = sources.get(0);
-        running = new Tally(locks.now());
+        running = new PassCounts(locks.now());
     }
 
     /** Returns the loops, which run until they are cancelled. */
@@ -78,36 +78,36 @@ final class Survey {
 
     /** A store can lack the table or the rights for permits, which must not hide its locks. */
     private Mono<Void> pass() {
-        Tally tally = new Tally(locks.now());
-        running = tally;
+        PassCounts counts = new PassCounts(locks.now());
+        running = counts;
         Flux<Void> permits = Flux.fromIterable(sources)
                 .filter(source -> !source.isLock() && source.operations().canList())
-                .concatMap(source -> reported("permits", count(source, tally, "permits")));
-        return count(locks, tally, "list").thenMany(permits).then(Mono.fromRunnable(() -> {
-            tally.end(locks.now());
-            complete = tally;
+                .concatMap(source -> reported("permits", count(source, counts, "permits")));
+        return count(locks, counts, "list").thenMany(permits).then(Mono.fromRunnable(() -> {
+            counts.end(locks.now());
+            complete = counts;
         }));
     }
 
-    private Mono<Void> count(Source source, Tally tally, String part) {
+    private Mono<Void> count(LockSource source, PassCounts counts, String part) {
         return source.steps("", null, REST)
                 .doOnNext(step -> {
-                    tally.add(source, step.locks());
+                    counts.add(source, step.locks());
                     problems.remove(part);
                 })
                 .then();
     }
 
     private Mono<?> refresh() {
-        Tally last = complete;
-        List<Sighting> candidates = Stream.concat(
+        PassCounts last = complete;
+        List<LockSnapshot> candidates = Stream.concat(
                         running.rows().stream(), last == null ? Stream.empty() : last.rows().stream())
                 .toList();
         if (candidates.isEmpty() && last == null) {
             return Mono.empty(); // an empty table would claim that the store has no locks
         }
         return Flux.fromIterable(candidates)
-                .distinct(Sighting::key)
+                .distinct(LockSnapshot::key)
                 .flatMap(seen -> seen.source().inspect(seen.lock().name()), CONCURRENT_READS)
                 .collect(Ranking::new, Ranking::add)
                 .flatMapIterable(Ranking::rows)
@@ -123,9 +123,9 @@ final class Survey {
     /** Returns the overview. A part that was not read yet is missing, which differs from an empty part. */
     Json json(PageViewer viewer) {
         long now = locks.now();
-        Tally current = running;
-        Tally last = complete;
-        Tally shown = last == null ? current : last;
+        PassCounts current = running;
+        PassCounts last = complete;
+        PassCounts shown = last == null ? current : last;
         List<Row> table = rows;
         List<LockEvent> recent = events;
         return new Json()

@@ -8,12 +8,12 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 
 /** Prints each warning of the library as one message of {@code rlock}, without passwords. */
-final class Log extends Handler {
+final class LogHandler extends Handler {
     private final Terminal terminal;
     private final Stores stores;
     private final boolean withDrivers;
 
-    private Log(Terminal terminal, Stores stores, boolean withDrivers) {
+    private LogHandler(Terminal terminal, Stores stores, boolean withDrivers) {
         this.terminal = terminal;
         this.stores = stores;
         this.withDrivers = withDrivers;
@@ -24,7 +24,7 @@ final class Log extends Handler {
         LogManager.getLogManager().reset();
         Logger root = Logger.getLogger("");
         root.setLevel(Level.WARNING);
-        root.addHandler(new Log(terminal, stores, withDrivers));
+        root.addHandler(new LogHandler(terminal, stores, withDrivers));
     }
 
     @Override

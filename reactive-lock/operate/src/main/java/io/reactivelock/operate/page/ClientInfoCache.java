@@ -11,7 +11,7 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** A bounded cache of the clients' descriptions. Thread-safe. */
-final class Clients {
+final class ClientInfoCache {
     private static final Logger LOG = Loggers.getLogger(LockPage.class);
     private static final int SIZE = 1000;
     private static final Duration KEPT = Duration.ofMinutes(5);
@@ -19,10 +19,10 @@ final class Clients {
     /** A new client stores its description just after its first request. */
     private static final Duration ABSENCE_KEPT = Duration.ofSeconds(3);
 
-    private final Source source;
+    private final LockSource source;
     private final Map<Long, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
 
-    Clients(Source source) {
+    ClientInfoCache(LockSource source) {
         this.source = source;
     }
 

@@ -20,25 +20,25 @@ import reactor.util.Loggers;
  * One revocation from the page. It runs on its own subscription, so it goes on if the browser leaves. A slow one is
  * answered with the steps so far, before a proxy gives up, and the browser then follows the lock itself.
  */
-final class Freeing {
+final class PageRevocation {
     private static final Logger LOG = Loggers.getLogger(LockPage.class);
     static final Duration REPLY_TIME = Duration.ofSeconds(20);
 
     private final List<RevokeStep> steps = new CopyOnWriteArrayList<>();
     private final Sinks.One<PageReply> reply = Sinks.one();
-    private final Source source;
+    private final LockSource source;
     private final PageViewer viewer;
 
-    Freeing(Source source, PageViewer viewer) {
+    PageRevocation(LockSource source, PageViewer viewer) {
         this.source = source;
         this.viewer = viewer;
     }
 
     /**
      * @param waits the revocations that wait for the end of a lease, by their grant. Such a wait can last for hours, so
-     *     it leaves the gate, and replaces an earlier wait for its grant
+     *     it leaves the limit, and replaces an earlier wait for its grant
      */
-    Mono<PageReply> start(Mono<Revocation> revocation, String grant, Gate gate, Map<String, Disposable> waits) {
+    Mono<PageReply> start(Mono<Revocation> revocation, String grant, RequestLimit limit, Map<String, Disposable> waits) {
         Disposable.Swap running = Disposables.swap();
         Mono<PageReply> work = revocation
                 .flatMapMany(source.operations()::revoke)
@@ -59,7 +59,7 @@ final class Freeing {
                     return Mono.just(reply(502, viewer.explain(failure)));
                 })
                 .doFinally(end -> waits.remove(grant, running));
-        gate.admit(() -> {
+        limit.admit(() -> {
                     running.update(work.subscribe(reply::tryEmitValue, reply::tryEmitError));
                     return reply.asMono();
                 })

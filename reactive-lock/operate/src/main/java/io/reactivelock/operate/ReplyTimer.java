@@ -6,7 +6,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** The clock of an operator, and the time that a store has for each reply. */
-record Timing(Scheduler scheduler, Duration timeout) {
+record ReplyTimer(Scheduler scheduler, Duration timeout) {
     /** Limits a request to the lock store. Without a reply, its outcome is unknown. */
     <T> Mono<T> limited(String name, Mono<T> request) {
         Mono<T> silence = Mono.error(() -> new LockBackendException(

@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.time.Instant;
 
 /** PEM files of an authority, of a server that is only called localhost, of a client, and of a foreign authority. */
-record Authority(Path folder) {
-    static Authority create(Path folder) throws Exception {
+record TestCertificates(Path folder) {
+    static TestCertificates create(Path folder) throws Exception {
         X509Bundle ca = named("authority").setIsCertificateAuthority(true).buildSelfSigned();
-        Authority files = new Authority(folder);
+        TestCertificates files = new TestCertificates(folder);
         files.write("ca", ca);
         files.write("foreign", named("foreign").setIsCertificateAuthority(true).buildSelfSigned());
         files.write("server", named("server").addSanDnsName("localhost").buildIssuedBy(ca));

@@ -9,13 +9,13 @@ import reactor.core.publisher.Mono;
  * @param createSchema creates the tables, if the store has any
  * @param close frees all connections and threads
  */
-record Opened<T>(T value, Mono<Void> createSchema, Mono<Void> close) {
+record OpenStore<T>(T value, Mono<Void> createSchema, Mono<Void> close) {
     /** Closes the backend before its client. */
-    static Opened<LockBackend> of(LockBackend backend, Mono<Void> createSchema, Mono<Void> closeClient) {
-        return new Opened<>(backend, createSchema, Mono.defer(backend::close).then(closeClient));
+    static OpenStore<LockBackend> of(LockBackend backend, Mono<Void> createSchema, Mono<Void> closeClient) {
+        return new OpenStore<>(backend, createSchema, Mono.defer(backend::close).then(closeClient));
     }
 
-    static Opened<LockBackend> withoutSchema(LockBackend backend, Mono<Void> closeClient) {
+    static OpenStore<LockBackend> withoutSchema(LockBackend backend, Mono<Void> closeClient) {
         return of(backend, Mono.empty(), closeClient);
     }
 }

@@ -4,34 +4,34 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one {@link Survey} while viewers look at it, and drops it after the last look. Thread-safe. */
-final class Audience {
+/** Runs one {@link Overview} while viewers look at it, and drops it after the last look. Thread-safe. */
+final class OverviewOnDemand {
     /** Bridges the gaps between the polls of a browser. */
-    static final Duration PATIENCE = Duration.ofSeconds(6);
+    static final Duration IDLE_TIME = Duration.ofSeconds(6);
 
     private static final Duration BETWEEN_CHECKS = Duration.ofSeconds(1);
 
-    private final List<Source> sources;
-    private final Source locks;
-    private final Clients clients;
-    private @Nullable Survey survey;
+    private final List<LockSource> sources;
+    private final LockSource locks;
+    private final ClientInfoCache clients;
+    private @Nullable Overview running;
     private long lastLook;
 
-    Audience(List<Source> sources, Clients clients) {
+    OverviewOnDemand(List<LockSource> sources, ClientInfoCache clients) {
         this.sources = sources;
         this.clients = clients;
         locks = sources.get(0);
     }
 
-    Survey look() {
-        Survey started;
+    Overview look() {
+        Overview started;
         synchronized (this) {
             lastLook = locks.now();
-            if (survey != null) {
-                return survey;
+            if (running != null) {
+                return running;
             }
-            started = new Survey(sources, clients);
-            survey = started;
+            started = new Overview(sources, clients);
+            running = started;
         }
         started.run()
                 .takeUntilOther(locks.delay(BETWEEN_CHECKS).repeat().filter(tick -> isGone()))
@@ -41,10 +41,10 @@ final class Audience {
     }
 
     private synchronized boolean isGone() {
-        return locks.now() - lastLook >= PATIENCE.toMillis();
+        return locks.now() - lastLook >= IDLE_TIME.toMillis();
     }
 
     private synchronized void drop() {
-        survey = null;
+        running = null;
     }
 }

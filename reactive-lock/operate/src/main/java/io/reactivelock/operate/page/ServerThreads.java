@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * The threads of a {@link LockPageServer}. The JDK's server reads and writes without a timeout, so a stalled client
  * would keep a thread for ever. A task that takes too long is therefore interrupted, which closes its connection.
  */
-final class Workers implements Executor {
+final class ServerThreads implements Executor {
     static final String NAME = "reactive-lock-page";
     private static final int QUEUED = 256;
 
@@ -21,7 +21,7 @@ final class Workers implements Executor {
     private final ThreadPoolExecutor pool;
     private final ScheduledThreadPoolExecutor timer;
 
-    Workers(int size, Duration limit) {
+    ServerThreads(int size, Duration limit) {
         this.limit = limit;
         ThreadFactory threads = task -> {
             Thread thread = new Thread(task, NAME);

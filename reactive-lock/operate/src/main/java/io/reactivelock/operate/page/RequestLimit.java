@@ -5,11 +5,11 @@ import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /** A limit on concurrent requests of one kind. A request above the limit gets status 503. Thread-safe. */
-final class Gate {
+final class RequestLimit {
     private final Semaphore places;
     private final String refusal;
 
-    Gate(int size, String requests) {
+    RequestLimit(int size, String requests) {
         places = new Semaphore(size);
         refusal = "the page runs at most " + size + " " + requests + " at once; try again";
     }

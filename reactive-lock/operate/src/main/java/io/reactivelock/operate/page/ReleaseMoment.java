@@ -7,13 +7,13 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** The moment at which a revocation frees the lock. These are the choices of {@code rlock revoke}. */
-enum Release {
+enum ReleaseMoment {
     /** At once if every resource has a fence, and otherwise at the end of the lease. */
     FENCE,
     LEASE,
     NOW;
 
-    static Release parse(String text) {
+    static ReleaseMoment parse(String text) {
         return Arrays.stream(values())
                 .filter(release -> release.toString().equals(text))
                 .findFirst()
@@ -21,7 +21,7 @@ enum Release {
     }
 
     /** {@code rlock run} raises a fence for any program, so that fence says nothing about the program's writes. */
-    static Release defaultFor(Optional<ClientInfo> client) {
+    static ReleaseMoment defaultFor(Optional<ClientInfo> client) {
         return client.filter(info -> info.application().startsWith("rlock ")).isPresent() ? LEASE : FENCE;
     }
 

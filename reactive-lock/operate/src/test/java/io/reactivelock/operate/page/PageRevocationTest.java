@@ -22,7 +22,7 @@ import reactor.core.publisher.Mono;
 import tools.jackson.databind.JsonNode;
 
 @DisplayName("A revocation from the page")
-class FreeingTest extends PageScene {
+class PageRevocationTest extends PageScene {
     private final FencingToken grant = hold("job");
     private final String body = revocation("job", grant);
 

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * An idle {@code cat} that dies of the signals that reach it. Java cannot see the target of a signal, so a witness
  * tells whether it went to this JVM alone, to its process group, or to all processes of a service. Not thread-safe.
  */
-final class Witness implements AutoCloseable {
+final class SignalWitness implements AutoCloseable {
     private static final Duration SLICE = Duration.ofMillis(5);
     private static final int SLICES = 200;
 
@@ -25,7 +25,7 @@ final class Witness implements AutoCloseable {
     private CompletableFuture<Long> death;
 
     /** @param session the words that start the witness in a new session, or none */
-    Witness(List<String> session) throws IOException {
+    SignalWitness(List<String> session) throws IOException {
         command.addAll(session);
         command.addAll(List.of(Posix.SHELL, "-c", "trap '' QUIT; exec cat"));
         cat = start();
@@ -46,7 +46,7 @@ final class Witness implements AutoCloseable {
             return false;
         }
         boolean saw =
-                cat.exitValue() == Exit.SIGNAL + signal.number() && System.nanoTime() - death.join() < RECENT.toNanos();
+                cat.exitValue() == ExitCode.SIGNAL + signal.number() && System.nanoTime() - death.join() < RECENT.toNanos();
         cat = start();
         death = cat.onExit().thenApply(ended -> System.nanoTime());
         awaitEcho();

@@ -14,11 +14,11 @@ import reactor.core.publisher.Signal;
  * Brings the elements of a publisher to a worker of the {@link LockPageServer}, one at a time. The worker has to stay
  * in its handler: the JDK's server forgets a broken connection only if the handler throws, and leaks it otherwise.
  */
-final class Inbox<T> extends BaseSubscriber<Signal<T>> implements AutoCloseable {
+final class WorkerSubscriber<T> extends BaseSubscriber<Signal<T>> implements AutoCloseable {
     private final BlockingQueue<Signal<T>> arrived = new LinkedBlockingQueue<>();
 
-    static <T> Inbox<T> of(Flux<T> elements) {
-        return elements.materialize().subscribeWith(new Inbox<>());
+    static <T> WorkerSubscriber<T> of(Flux<T> elements) {
+        return elements.materialize().subscribeWith(new WorkerSubscriber<>());
     }
 
     /** Waits for the next element. Returns empty at the end. */

@@ -14,25 +14,25 @@ import java.util.List;
  * rlock alone                                   the program; INT also to its descendants
  * </pre>
  */
-final class Relay implements AutoCloseable {
+final class SignalRelay implements AutoCloseable {
     /** systemd signals one process after another, and timeout(1) signals its child and then the group. */
     private static final Duration SPREAD = Duration.ofMillis(100);
 
     private final Inbox inbox;
     private final Watchdog watchdog;
-    private final Child program;
-    private final Witness besideProgram;
-    private final Witness besideRlock;
+    private final ChildProcess program;
+    private final SignalWitness besideProgram;
+    private final SignalWitness besideRlock;
     private boolean askedToEnd;
 
     /** @param session the words that have put the program into its session */
-    Relay(Inbox inbox, Watchdog watchdog, Child program, List<String> session) throws IOException {
+    SignalRelay(Inbox inbox, Watchdog watchdog, ChildProcess program, List<String> session) throws IOException {
         this.inbox = inbox;
         this.watchdog = watchdog;
         this.program = program;
-        besideRlock = new Witness(List.of());
+        besideRlock = new SignalWitness(List.of());
         try {
-            besideProgram = new Witness(session);
+            besideProgram = new SignalWitness(session);
         } catch (IOException e) {
             besideRlock.close();
             throw e;

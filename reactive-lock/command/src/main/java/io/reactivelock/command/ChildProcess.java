@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param exit its exit code, or 128 plus the number of the signal that killed it
  */
-record Child(ProcessHandle handle, CompletableFuture<Integer> exit) {
+record ChildProcess(ProcessHandle handle, CompletableFuture<Integer> exit) {
     boolean isAlive() {
         return !exit.isDone();
     }

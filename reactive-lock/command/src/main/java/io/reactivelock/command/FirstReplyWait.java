@@ -16,12 +16,12 @@ import reactor.util.retry.Retry;
  *
  * @param silence makes the failure from a message and the last attempt's failure
  */
-record Patience(String server, Duration time, BiFunction<String, @Nullable Throwable, RuntimeException> silence) {
-    static final Patience FOR_STORE = new Patience(
+record FirstReplyWait(String server, Duration time, BiFunction<String, @Nullable Throwable, RuntimeException> silence) {
+    static final FirstReplyWait FOR_STORE = new FirstReplyWait(
             "store",
             Duration.ofSeconds(30),
             (message, cause) -> new LockBackendException("", LockBackendException.Kind.TRANSIENT, message, cause));
-    static final Patience FOR_GUARD = new Patience(
+    static final FirstReplyWait FOR_GUARD = new FirstReplyWait(
             "guard",
             Duration.ofSeconds(60),
             (message, cause) -> new FencingGuardException(FencingGuardException.Kind.UNKNOWN, message, cause));

@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The counts of one pass, in memory that does not grow with the store. Thread-safe. */
-final class Tally {
+final class PassCounts {
     static final int MAX_GROUPS = 200;
     private static final int SHOWN_GROUPS = 8;
 
@@ -23,14 +23,14 @@ final class Tally {
 
     private @Nullable Long ended;
 
-    Tally(long started) {
+    PassCounts(long started) {
         this.started = started;
     }
 
-    synchronized void add(Source source, List<ListedLock> locks) {
+    synchronized void add(LockSource source, List<ListedLock> locks) {
         long now = source.now();
         for (ListedLock lock : locks) {
-            Sighting seen = new Sighting(source, lock, now);
+            LockSnapshot seen = new LockSnapshot(source, lock, now);
             ranking.add(seen);
             all.add(seen);
             group(lock.name()).add(seen);
@@ -41,7 +41,7 @@ final class Tally {
         ended = now;
     }
 
-    synchronized List<Sighting> rows() {
+    synchronized List<LockSnapshot> rows() {
         return ranking.rows();
     }
 
@@ -90,9 +90,9 @@ final class Tally {
         long held;
         long waiting;
         long awaited;
-        long since = Sighting.UNKNOWN;
+        long since = LockSnapshot.UNKNOWN;
 
-        void add(Sighting seen) {
+        void add(LockSnapshot seen) {
             held += seen.lock().holds().isEmpty() ? 0 : 1;
             waiting += seen.lock().waiting();
             awaited += seen.lock().waiting() > 0 ? 1 : 0;
@@ -111,7 +111,7 @@ final class Tally {
                     .put("held", held)
                     .put("waiting", waiting)
                     .put("awaited", awaited)
-                    .put("longest", since == Sighting.UNKNOWN ? null : now - since);
+                    .put("longest", since == LockSnapshot.UNKNOWN ? null : now - since);
         }
     }
 }

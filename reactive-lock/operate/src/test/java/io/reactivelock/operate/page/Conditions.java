@@ -4,10 +4,10 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /** Waits on the real clock for a condition. */
-final class Patience {
+final class Conditions {
     static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    private Patience() {}
+    private Conditions() {}
 
     /** Repeats the assertion until it passes, and throws its last failure after two minutes. */
     static void eventually(Runnable assertion) {
