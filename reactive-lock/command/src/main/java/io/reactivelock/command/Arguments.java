@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.terminal.CommandFailure;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,6 +2,8 @@ package io.reactivelock.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.DirectoryStream;
@@ -44,7 +46,7 @@ final class ClassArchive {
 
     /** The classes of {@code --help} would make a useless archive. */
     private static boolean hasUsedStore(Path list) throws IOException {
-        return Files.exists(list) && Files.readString(list, ISO_8859_1).contains("io/reactivelock/command/OpenStore");
+        return Files.exists(list) && Files.readString(list, ISO_8859_1).contains("io/reactivelock/command/store/OpenStore");
     }
 
     private static void build(Path list, Path archive) throws IOException {

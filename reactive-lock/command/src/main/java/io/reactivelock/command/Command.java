@@ -1,5 +1,8 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import java.util.List;
 
 /** One command of {@code rlock}. {@link Main} parses its options, prints its help and reports its failures. */

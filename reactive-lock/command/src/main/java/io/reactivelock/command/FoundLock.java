@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;

@@ -1,5 +1,7 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import java.util.List;
 
 /** Creates the tables of a database. No other command does, so that a job's user needs no right to change a schema. */

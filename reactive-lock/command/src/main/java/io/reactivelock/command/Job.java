@@ -5,6 +5,11 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.command.process.Inbox;
+import io.reactivelock.command.store.FirstReplyWait;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
+import io.reactivelock.command.terminal.TimeText;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
@@ -133,7 +138,7 @@ final class Job {
                 .subscribe(terminal::say);
         try {
             Optional<Lease> lease = awaitGrant(request, tryOnce);
-            String waited = RunOptions.text(Duration.ofNanos(System.nanoTime() - start));
+            String waited = TimeText.of(Duration.ofNanos(System.nanoTime() - start));
             lease.ifPresent(got ->
                     terminal.say("got " + lock + " with token " + got.token().value() + " after " + waited));
             return lease;

@@ -1,5 +1,8 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.JsonLines;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.spi.ListedHold;
 import java.io.PrintStream;

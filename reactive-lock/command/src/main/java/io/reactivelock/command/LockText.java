@@ -2,6 +2,7 @@ package io.reactivelock.command;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.spi.ListedHold;

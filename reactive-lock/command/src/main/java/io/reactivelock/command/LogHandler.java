@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.terminal.Terminal;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogManager;

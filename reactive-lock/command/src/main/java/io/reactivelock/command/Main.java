@@ -1,6 +1,10 @@
 package io.reactivelock.command;
 
 import io.reactivelock.LockException;
+import io.reactivelock.command.process.Signals;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingException;
 import java.io.PrintStream;
 import java.util.ArrayList;

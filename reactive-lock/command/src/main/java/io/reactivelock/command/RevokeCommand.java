@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.JsonLines;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.Revocation;

@@ -2,6 +2,12 @@ package io.reactivelock.command;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.command.process.Inbox;
+import io.reactivelock.command.process.Posix;
+import io.reactivelock.command.process.Signals;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockReporter;

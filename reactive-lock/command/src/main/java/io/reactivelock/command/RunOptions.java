@@ -1,6 +1,10 @@
 package io.reactivelock.command;
 
 import io.reactivelock.LockRequest;
+import io.reactivelock.command.process.Program;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.TimeText;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -101,10 +105,10 @@ record RunOptions(
                 .or(() -> keep.filter(time -> time.compareTo(DEFAULT_LEASE) > 0))
                 .orElse(DEFAULT_LEASE);
         if (lease.compareTo(SHORTEST_LEASE) < 0) {
-            throw CommandFailure.usage("--lease must be at least 2s, but was " + text(lease));
+            throw CommandFailure.usage("--lease must be at least 2s, but was " + TimeText.of(lease));
         }
         if (keep.isPresent() && keep.get().compareTo(lease) > 0) {
-            throw CommandFailure.usage("--keep must be at most --lease (" + text(lease) + "), but was " + text(keep.get()));
+            throw CommandFailure.usage("--keep must be at most --lease (" + TimeText.of(lease) + "), but was " + TimeText.of(keep.get()));
         }
         LockRequest leased = request.leaseTime(lease);
         return keep.map(leased::holdAtLeast).orElse(leased);
@@ -115,7 +119,7 @@ record RunOptions(
         Duration grace = arguments.duration(GRACE).orElse(third.compareTo(DEFAULT_GRACE) < 0 ? third : DEFAULT_GRACE);
         if (grace.compareTo(lease.dividedBy(2)) > 0) {
             throw CommandFailure.usage(
-                    "--grace must be at most half of --lease (" + text(lease) + "), but was " + text(grace));
+                    "--grace must be at most half of --lease (" + TimeText.of(lease) + "), but was " + TimeText.of(grace));
         }
         return grace;
     }
@@ -140,9 +144,5 @@ record RunOptions(
             throw CommandFailure.usage("a program must follow the lock name; the options of rlock come before the name");
         }
         return new Program(List.copyOf(words));
-    }
-
-    static String text(Duration time) {
-        return time.toMillisPart() == 0 ? time.toSeconds() + "s" : time.toMillis() + "ms";
     }
 }

@@ -1,5 +1,8 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.LockPageServer;
 import java.io.IOException;

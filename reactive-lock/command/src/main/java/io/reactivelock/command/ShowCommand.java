@@ -1,6 +1,10 @@
 package io.reactivelock.command;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.JsonLines;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.operate.LockOperations;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,12 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.store.Address;
+import io.reactivelock.command.store.Drivers;
+import io.reactivelock.command.store.FirstReplyWait;
+import io.reactivelock.command.store.OpenStore;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.spi.LockBackend;

@@ -2,6 +2,16 @@ package io.reactivelock.command;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
+import io.reactivelock.command.process.ChildProcess;
+import io.reactivelock.command.process.Inbox;
+import io.reactivelock.command.process.Posix;
+import io.reactivelock.command.process.SignalRelay;
+import io.reactivelock.command.process.UnwatchedProcesses;
+import io.reactivelock.command.process.Watchdog;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
+import io.reactivelock.command.terminal.TimeText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -177,7 +187,7 @@ final class SupervisedRun {
         Duration max = options.max();
         if (max != null && System.nanoTime() - started >= max.toNanos()) {
             timedOut = true;
-            terminal.say("the program has run for " + RunOptions.text(max) + "; ending it");
+            terminal.say("the program has run for " + TimeText.of(max) + "; ending it");
         }
         return !timedOut;
     }

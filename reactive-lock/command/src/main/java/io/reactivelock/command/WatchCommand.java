@@ -1,6 +1,9 @@
 package io.reactivelock.command;
 
 import io.reactivelock.LockBackendException;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.operate.LockOperations;
 import java.time.Duration;
 import java.util.LinkedHashMap;

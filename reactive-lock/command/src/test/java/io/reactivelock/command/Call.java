@@ -2,6 +2,9 @@ package io.reactivelock.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.command.process.Inbox;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.testservers.RedisServer;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

@@ -2,6 +2,8 @@ package io.reactivelock.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.command.store.Address;
+import io.reactivelock.command.terminal.Terminal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.reactivelock.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.command.Installation.Started;
+import io.reactivelock.command.process.Posix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,6 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.reactivelock.command.store.Address;
+import io.reactivelock.command.store.RedisDriver;
+import io.reactivelock.command.store.SqlDriver;
+import io.reactivelock.command.store.StoreKind;
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.TimeText;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -161,7 +167,7 @@ class FuzzTest {
     void readsWrittenArgumentsBackEqual() {
         for (int round = 0; round < ROUNDS; round++) {
             Duration wait = Duration.ofMillis(1 + random.nextInt(999_999_999));
-            String time = RunOptions.text(wait);
+            String time = TimeText.of(wait);
             List<String> program = Stream.concat(
                             Stream.of("true"),
                             Stream.generate(() -> random.nextBoolean() ? text() : any(WORDS))

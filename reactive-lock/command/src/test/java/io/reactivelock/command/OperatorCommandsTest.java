@@ -8,6 +8,8 @@ import io.lettuce.core.RedisClient;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Permits;
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.redis.RedisFencingGuard;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
+import io.reactivelock.command.process.Inbox;
 import io.reactivelock.operate.Revocation;
 import io.reactivelock.operate.RevokeStep;
 import io.reactivelock.redis.RedisLockBackend;

@@ -3,6 +3,10 @@ package io.reactivelock.command;
 import static io.reactivelock.command.Scene.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.command.store.Address;
+import io.reactivelock.command.store.Drivers;
+import io.reactivelock.command.store.OpenStore;
+import io.reactivelock.command.store.Tls;
 import io.reactivelock.spi.LockBackend;
 import java.io.IOException;
 import java.nio.file.Path;

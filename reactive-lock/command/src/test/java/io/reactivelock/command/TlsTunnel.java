@@ -1,5 +1,7 @@
 package io.reactivelock.command;
 
+import io.reactivelock.command.store.Certificates;
+import io.reactivelock.command.store.Tls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.reactivelock.command.process.Watchdog;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "the tests read /proc")
 @DisplayName("The watchdog, when its tools fail")
 class WatchdogTest {
-    private static final Path SCRIPT = Path.of("src/main/resources/io/reactivelock/command/watchdog.sh");
+    private static final Path SCRIPT = Path.of("src/main/resources/io/reactivelock/command/process/watchdog.sh");
 
     private final String id = UUID.randomUUID().toString().replace("-", "");
     private final Scene scene;

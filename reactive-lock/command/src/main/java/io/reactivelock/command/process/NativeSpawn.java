@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
 import com.sun.jna.Function;
 import com.sun.jna.Memory;
@@ -8,6 +8,7 @@ import com.sun.jna.Platform;
 import com.sun.jna.Pointer;
 import com.sun.jna.StringArray;
 import com.sun.jna.ptr.IntByReference;
+import io.reactivelock.command.terminal.ExitCode;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -12,8 +12,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /** The facts about this machine and process that Java has no API for. */
-final class Posix {
-    static final String SHELL = "/bin/sh";
+public final class Posix {
+    public static final String SHELL = "/bin/sh";
 
     // The positions in /proc/PID/stat, after the name.
     private static final int STATE = 0;
@@ -22,7 +22,7 @@ final class Posix {
 
     private Posix() {}
 
-    static boolean hasShell() {
+    public static boolean hasShell() {
         return Files.isExecutable(Path.of(SHELL));
     }
 
@@ -32,7 +32,7 @@ final class Posix {
     }
 
     /** Returns the words that run a command in a new session, or none if this machine lacks {@code setsid}. */
-    static List<String> newSession() {
+    public static List<String> newSession() {
         return Arrays.stream(toolPath().split(":", -1))
                 .filter(folder -> folder.startsWith("/"))
                 .map(folder -> Path.of(folder, "setsid"))
@@ -43,7 +43,7 @@ final class Posix {
     }
 
     /** Returns whether this process has a controlling terminal. Only such a process can open {@code /dev/tty}. */
-    static boolean hasTerminal() {
+    public static boolean hasTerminal() {
         try {
             new FileInputStream("/dev/tty").close();
             return true;

@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -9,6 +9,7 @@ import com.mongodb.reactivestreams.client.MongoClients;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
+import io.reactivelock.command.terminal.CommandFailure;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.mongodb.MongoLockBackend;
@@ -33,10 +34,10 @@ import reactor.core.publisher.Mono;
  * Opens backends and guards by address. Each driver has its own class, so that the JVM loads no other driver. An
  * address that a driver cannot honour throws {@link IllegalArgumentException}.
  */
-final class Drivers {
+public final class Drivers {
     private Drivers() {}
 
-    static OpenStore<LockBackend> backend(Address address, @Nullable String prefix) {
+    public static OpenStore<LockBackend> backend(Address address, @Nullable String prefix) {
         if (prefix != null && !address.kind().isRedis() && address.kind() != StoreKind.ETCD) {
             throw CommandFailure.usage("only Redis and etcd have a key prefix, but the store is " + address);
         }
@@ -49,7 +50,7 @@ final class Drivers {
         };
     }
 
-    static OpenStore<FencingGuard> guard(Address address) {
+    public static OpenStore<FencingGuard> guard(Address address) {
         if (!address.kind().isRedis() && !address.kind().isSql()) {
             throw CommandFailure.usage("the fence must be postgresql://, mysql://, mariadb://, redis://, redis-sentinel://"
                     + " or redis-cluster://, but was " + address.scheme() + "://");

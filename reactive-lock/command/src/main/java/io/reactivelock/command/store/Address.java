@@ -1,7 +1,8 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.command.terminal.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLDecoder;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
  * @param parameters the remaining parameters, by the names of {@link StoreKind#parameters()}
  * @param secrets the passwords, as written and decoded
  */
-record Address(
+public record Address(
         StoreKind kind,
         String scheme,
         String user,
@@ -42,7 +43,7 @@ record Address(
         Map<String, String> parameters,
         List<String> secrets) {
 
-    static final int MAX_LENGTH = 8192;
+    public static final int MAX_LENGTH = 8192;
 
     private static final Pattern URL = Pattern.compile("(?i)(?:jdbc:|(r2dbcs?):(?:pool:)?)?"
             + "(?<scheme>[a-z][a-z+-]{0,20}(?::failover)?)://(?:(?<login>[^@/?#\\s]*)@)?(?<hosts>[^@/?#\\s]+)"
@@ -67,7 +68,7 @@ record Address(
     }
 
     /** Parses a URL, or the content of the file that {@code @FILE} names. The source is an option or a variable. */
-    static Address parse(String text, String source) {
+    public static Address parse(String text, String source) {
         String url = text.startsWith("@") ? read(text.substring(1), source) : text;
         if (url.length() > MAX_LENGTH) {
             throw CommandFailure.usage(source + " must have at most " + MAX_LENGTH + " characters");
@@ -192,7 +193,7 @@ record Address(
     }
 
     /** Returns the only host. */
-    Host host() {
+    public Host host() {
         if (hosts.size() > 1) {
             throw new IllegalArgumentException(scheme + ":// takes one host, but has " + hosts.size()
                     + (kind.isRedis() ? "; use redis-cluster:// or redis-sentinel://" : ""));
@@ -201,12 +202,12 @@ record Address(
     }
 
     /** Returns the hosts, separated by commas. */
-    String hostList() {
+    public String hostList() {
         return hosts.stream().map(Host::toString).collect(Collectors.joining(","));
     }
 
     /** Removes this URL's passwords from a message of a driver. */
-    String hideSecrets(String message) {
+    public String hideSecrets(String message) {
         String hidden = message;
         for (String secret : secrets) {
             hidden = hidden.replace(secret, "***");

@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
 import io.reactivelock.spi.LockBackend;
 import reactor.core.publisher.Mono;
@@ -9,7 +9,7 @@ import reactor.core.publisher.Mono;
  * @param createSchema creates the tables, if the store has any
  * @param close frees all connections and threads
  */
-record OpenStore<T>(T value, Mono<Void> createSchema, Mono<Void> close) {
+public record OpenStore<T>(T value, Mono<Void> createSchema, Mono<Void> close) {
     /** Closes the backend before its client. */
     static OpenStore<LockBackend> of(LockBackend backend, Mono<Void> createSchema, Mono<Void> closeClient) {
         return new OpenStore<>(backend, createSchema, Mono.defer(backend::close).then(closeClient));

@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -47,14 +47,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keys null without a client certificate
  */
-record Certificates(TrustManager trust, @Nullable KeyManager keys) {
+public record Certificates(TrustManager trust, @Nullable KeyManager keys) {
     private static final int MAX_FILE_BYTES = 4 << 20;
     private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z ]+)-----([A-Za-z0-9+/=\\s]+)-----END");
     private static final int SEQUENCE = 0x30;
     private static final int OCTETS = 0x04;
 
     /** Throws {@link IllegalArgumentException} for a file that cannot be used. */
-    static Certificates of(Tls tls) {
+    public static Certificates of(Tls tls) {
         try {
             X509TrustManager authorities = tls.checksCertificate() ? authorities(tls.ca()) : null;
             return new Certificates(
@@ -69,7 +69,7 @@ record Certificates(TrustManager trust, @Nullable KeyManager keys) {
         return keys == null ? builder : builder.keyManager(keys);
     }
 
-    SSLContext context() {
+    public SSLContext context() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(keys == null ? null : new KeyManager[] {keys}, new TrustManager[] {trust}, null);

@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.terminal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -15,8 +15,8 @@ import java.util.Map;
  * @param out for results
  * @param err for messages
  */
-record Terminal(InputStream in, PrintStream out, PrintStream err, Map<String, String> environment) {
-    static Terminal ofThisProcess() {
+public record Terminal(InputStream in, PrintStream out, PrintStream err, Map<String, String> environment) {
+    public static Terminal ofThisProcess() {
         return new Terminal(System.in, utf8(FileDescriptor.out), utf8(FileDescriptor.err), System.getenv());
     }
 
@@ -25,7 +25,7 @@ record Terminal(InputStream in, PrintStream out, PrintStream err, Map<String, St
     }
 
     /** Prints one line of {@code rlock}'s own to the error stream. The message may contain untrusted text. */
-    void say(String message) {
+    public void say(String message) {
         err.println("rlock: " + safe(message));
     }
 
@@ -33,7 +33,7 @@ record Terminal(InputStream in, PrintStream out, PrintStream err, Map<String, St
      * Makes untrusted text safe for a terminal. Control characters, marks of direction, invisible characters and
      * unusual spaces become their code points, as in <code>&#92;u{001b}</code>.
      */
-    static String safe(String text) {
+    public static String safe(String text) {
         StringBuilder safe = new StringBuilder(text.length());
         text.codePoints().forEach(point -> {
             if (isVisible(point)) {

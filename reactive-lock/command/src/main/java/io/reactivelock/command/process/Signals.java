@@ -1,5 +1,7 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
+import io.reactivelock.command.terminal.ExitCode;
+import io.reactivelock.command.terminal.Terminal;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -10,7 +12,7 @@ import java.util.function.IntConsumer;
  * Handles signals through {@code sun.misc.Signal}. The JDK keeps that class for this purpose, but javac has a warning
  * for it that nothing suppresses, so the calls use reflection.
  */
-final class Signals {
+public final class Signals {
     private static final int INT = 2;
     private static final String NO_MODULE = "this Java lacks the module jdk.unsupported, which handles signals";
 
@@ -19,7 +21,7 @@ final class Signals {
     private Signals() {}
 
     /** Lets INT kill this JVM, which would otherwise exit with 130. Only then does a calling script stop. */
-    static void dieOfInterrupts() {
+    public static void dieOfInterrupts() {
         try {
             Class<?> signalType = Class.forName("sun.misc.Signal");
             Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
@@ -33,7 +35,7 @@ final class Signals {
     }
 
     /** Ends this JVM as INT has ended its program or its wait. Returns if that is not the cause of the exit code. */
-    static void repeatInterrupt(int exitCode, Terminal terminal) {
+    public static void repeatInterrupt(int exitCode, Terminal terminal) {
         if (interrupted && exitCode == ExitCode.SIGNAL + INT) {
             try {
                 new ProcessBuilder(Posix.SHELL, "-c", "kill -s INT $PPID")
@@ -53,7 +55,7 @@ final class Signals {
      * @param name such as {@code TERM}
      * @return restores the previous handler
      */
-    static Runnable handle(String name, IntConsumer handler) {
+    public static Runnable handle(String name, IntConsumer handler) {
         try {
             Class<?> signalType = Class.forName("sun.misc.Signal");
             Class<?> handlerType = Class.forName("sun.misc.SignalHandler");

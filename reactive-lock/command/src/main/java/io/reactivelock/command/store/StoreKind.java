@@ -1,19 +1,19 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
-import static io.reactivelock.command.Tls.Mode.ALLOW;
-import static io.reactivelock.command.Tls.Mode.DISABLE;
-import static io.reactivelock.command.Tls.Mode.PREFER;
-import static io.reactivelock.command.Tls.Mode.REQUIRE;
-import static io.reactivelock.command.Tls.Mode.TUNNEL;
-import static io.reactivelock.command.Tls.Mode.VERIFY_CA;
-import static io.reactivelock.command.Tls.Mode.VERIFY_FULL;
+import static io.reactivelock.command.store.Tls.Mode.ALLOW;
+import static io.reactivelock.command.store.Tls.Mode.DISABLE;
+import static io.reactivelock.command.store.Tls.Mode.PREFER;
+import static io.reactivelock.command.store.Tls.Mode.REQUIRE;
+import static io.reactivelock.command.store.Tls.Mode.TUNNEL;
+import static io.reactivelock.command.store.Tls.Mode.VERIFY_CA;
+import static io.reactivelock.command.store.Tls.Mode.VERIFY_FULL;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
 /** The kinds of stores, with the schemes and the parameters of their addresses. {@link Tls} has the shared ones. */
-enum StoreKind {
+public enum StoreKind {
     REDIS(6379, "redis valkey", "rediss valkeys", Names.REDIS),
     SENTINEL(
             26379,
@@ -90,12 +90,12 @@ enum StoreKind {
     }
 
     /** Returns the parameters apart from those of {@link Tls}, as the driver spells them. */
-    List<String> parameters() {
+    public List<String> parameters() {
         return words(parameters);
     }
 
     /** Returns the modes that the driver can honour. The first is the default. */
-    List<Tls.Mode> tlsModes() {
+    public List<Tls.Mode> tlsModes() {
         return switch (this) {
             case POSTGRESQL -> List.of(PREFER, DISABLE, ALLOW, REQUIRE, VERIFY_CA, VERIFY_FULL, TUNNEL);
             case MYSQL -> List.of(PREFER, DISABLE, REQUIRE, VERIFY_CA, VERIFY_FULL, TUNNEL);
@@ -109,7 +109,7 @@ enum StoreKind {
         return this == REDIS || this == SENTINEL || this == CLUSTER;
     }
 
-    boolean isSql() {
+    public boolean isSql() {
         return this == POSTGRESQL || this == MYSQL || this == MARIADB;
     }
 

@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param cert the file of the client's certificate, or null
  * @param key the file of the client's key, or null if it is in the certificate's file
  */
-record Tls(
+public record Tls(
         Mode mode,
         @Nullable String ca,
         @Nullable String cert,
@@ -38,7 +38,7 @@ record Tls(
             List.of("sslkey", "clientsslkey", "sslkeyfile", "key"),
             List.of("sslpassword", "sslkeypassword", "clientsslpassword", "tlscertificatekeyfilepassword"));
 
-    enum Mode {
+    public enum Mode {
         DISABLE("disable disabled false 0"),
         ALLOW("allow"),
         PREFER("prefer preferred"),
@@ -157,7 +157,7 @@ record Tls(
         });
     }
 
-    boolean isOn() {
+    public boolean isOn() {
         return mode != Mode.DISABLE;
     }
 

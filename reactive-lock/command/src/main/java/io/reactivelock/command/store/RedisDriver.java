@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.ClientOptions;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** Translates an address for Lettuce: one server, Sentinel or a Cluster. */
-final class RedisDriver {
+public final class RedisDriver {
     /** The store repeats a slow attempt, on another seed if the first is silent. A guard connects once. */
     private static final Duration ATTEMPT = Duration.ofSeconds(10);
 
@@ -100,7 +100,7 @@ final class RedisDriver {
                 : SslOptions.create();
     }
 
-    static RedisURI uri(Address address) {
+    public static RedisURI uri(Address address) {
         if (address.kind() == StoreKind.REDIS) {
             return complete(
                     RedisURI.Builder.redis(address.host().name(), address.host().port()), address);

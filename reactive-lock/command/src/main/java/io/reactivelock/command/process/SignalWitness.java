@@ -1,5 +1,6 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
+import io.reactivelock.command.terminal.ExitCode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.ProcessBuilder.Redirect;

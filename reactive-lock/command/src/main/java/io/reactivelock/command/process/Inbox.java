@@ -1,5 +1,7 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
+import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.command.terminal.ExitCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -13,8 +15,8 @@ import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /** The one place where the thread of a run waits. Signals and other threads wake it. */
-final class Inbox {
-    record Signal(String name, int number) {
+public final class Inbox {
+    public record Signal(String name, int number) {
         /** Returns whether the sender wants the run to end. Daemons use the other signals to reload. */
         boolean asksToEnd() {
             return name.equals("TERM") || name.equals("INT");
@@ -24,12 +26,12 @@ final class Inbox {
     private final Queue<Signal> signals = new ConcurrentLinkedQueue<>();
     private final Semaphore wakeUps = new Semaphore(0);
 
-    void deliver(Signal signal) {
+    public void deliver(Signal signal) {
         signals.add(signal);
         wake();
     }
 
-    void wake() {
+    public void wake() {
         wakeUps.release();
     }
 
@@ -49,7 +51,7 @@ final class Inbox {
     }
 
     /** Waits for the given time, or until this inbox is woken. */
-    void pause(Duration longest) {
+    public void pause(Duration longest) {
         try {
             if (wakeUps.tryAcquire(longest.toNanos(), TimeUnit.NANOSECONDS)) {
                 wakeUps.drainPermits();
@@ -61,14 +63,14 @@ final class Inbox {
     }
 
     /** Ends the command if a signal has arrived. Call it only while no program runs. */
-    void failOnSignal() {
+    public void failOnSignal() {
         Optional.ofNullable(signals.poll()).ifPresent(signal -> {
             throw new CommandFailure(ExitCode.SIGNAL + signal.number(), "ended by SIG" + signal.name() + " while waiting");
         });
     }
 
     /** Waits for a result. A signal cancels the call and ends the command. */
-    <T> Optional<T> await(Mono<T> call) {
+    public <T> Optional<T> await(Mono<T> call) {
         CompletableFuture<T> result = call.toFuture();
         var unused = result.whenComplete((value, failure) -> wake());
         try {

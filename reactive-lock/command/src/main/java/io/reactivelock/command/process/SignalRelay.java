@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -14,7 +14,7 @@ import java.util.List;
  * rlock alone                                   the program; INT also to its descendants
  * </pre>
  */
-final class SignalRelay implements AutoCloseable {
+public final class SignalRelay implements AutoCloseable {
     /** systemd signals one process after another, and timeout(1) signals its child and then the group. */
     private static final Duration SPREAD = Duration.ofMillis(100);
 
@@ -26,7 +26,7 @@ final class SignalRelay implements AutoCloseable {
     private boolean askedToEnd;
 
     /** @param session the words that have put the program into its session */
-    SignalRelay(Inbox inbox, Watchdog watchdog, ChildProcess program, List<String> session) throws IOException {
+    public SignalRelay(Inbox inbox, Watchdog watchdog, ChildProcess program, List<String> session) throws IOException {
         this.inbox = inbox;
         this.watchdog = watchdog;
         this.program = program;
@@ -40,11 +40,11 @@ final class SignalRelay implements AutoCloseable {
     }
 
     /** Returns whether a TERM or INT has arrived. */
-    boolean askedToEnd() {
+    public boolean askedToEnd() {
         return askedToEnd;
     }
 
-    void passSignalsOn() throws IOException {
+    public void passSignalsOn() throws IOException {
         for (Inbox.Signal signal : inbox.distinctSignals(SPREAD)) {
             askedToEnd |= signal.asksToEnd();
             boolean reachedGroup = besideRlock.saw(signal);

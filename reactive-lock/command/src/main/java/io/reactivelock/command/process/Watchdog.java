@@ -1,7 +1,8 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.command.terminal.TimeText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * Each method waits for the reply, and throws {@link IOException} if the watchdog is dead, silent, or cannot list
  * processes.
  */
-final class Watchdog implements AutoCloseable {
+public final class Watchdog implements AutoCloseable {
     private static final Duration SLICE = Duration.ofMillis(100);
     private static final String END = "end of the replies";
 
@@ -35,7 +36,7 @@ final class Watchdog implements AutoCloseable {
     private final BlockingQueue<String> replies = new LinkedBlockingQueue<>();
 
     /** Starts the watchdog of the processes that have the {@link #mark} of this id in their environment. */
-    Watchdog(String id, Duration replyTime) throws IOException {
+    public Watchdog(String id, Duration replyTime) throws IOException {
         this.replyTime = replyTime;
         // A session of its own keeps the watchdog alive when the process group of this JVM is killed or stopped.
         List<String> command = new ArrayList<>(Posix.newSession());
@@ -73,22 +74,22 @@ final class Watchdog implements AutoCloseable {
         }
     }
 
-    boolean isAlive() {
+    public boolean isAlive() {
         return shell.isAlive();
     }
 
-    void adopt(long pid) throws IOException {
+    public void adopt(long pid) throws IOException {
         ask("adopt " + pid);
     }
 
     /** Moves the time at which the watchdog kills all processes. Returns false if an earlier deadline has passed. */
-    boolean killIn(Duration delay) throws IOException {
+    public boolean killIn(Duration delay) throws IOException {
         return ask("deadline " + BigDecimal.valueOf(Math.max(0, delay.toMillis()), 3))
                 .equals("kept");
     }
 
     /** Lets the program start. */
-    void resume() throws IOException {
+    public void resume() throws IOException {
         ask("resume");
     }
 
@@ -101,24 +102,24 @@ final class Watchdog implements AutoCloseable {
     }
 
     /** Signals the program and its descendants, and returns their number. The signal {@code 0} only counts. */
-    int signalAll(String signal) throws IOException {
+    public int signalAll(String signal) throws IOException {
         return Integer.parseInt(ask("signal-all " + signal));
     }
 
     /** Returns the pids of the processes that outlive the program. Call it only after the program's exit. */
-    List<String> leftovers() throws IOException {
+    public List<String> leftovers() throws IOException {
         return Arrays.stream(ask("leftovers").split(" ", -1))
                 .filter(process -> !process.isEmpty())
                 .map(process -> process.substring(0, process.indexOf(':')))
                 .toList();
     }
 
-    void killAll() throws IOException {
+    public void killAll() throws IOException {
         ask("kill-all");
     }
 
     /** Ends the watchdog without another search for processes. */
-    void dismiss() throws IOException {
+    public void dismiss() throws IOException {
         send("done");
     }
 
@@ -147,7 +148,7 @@ final class Watchdog implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the run was interrupted");
         }
-        throw new IOException("the watchdog did not reply within " + RunOptions.text(replyTime));
+        throw new IOException("the watchdog did not reply within " + TimeText.of(replyTime));
     }
 
     private void send(String request) throws IOException {

@@ -1,6 +1,7 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
 import io.reactivelock.Lease;
+import io.reactivelock.command.terminal.Terminal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,7 +10,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The user's program and its arguments. */
-record Program(List<String> words) {
+public record Program(List<String> words) {
     /**
      * The shell stops itself, so the program cannot start before the watchdog knows its pid and its deadline. The
      * launcher has written {@code rlock_restore}.
@@ -21,7 +22,7 @@ record Program(List<String> words) {
     private static final String DESCRIPTORS = "rlock.descriptors";
 
     /** Returns the file name, which operators see. Arguments stay private. */
-    String name() {
+    public String name() {
         String path = words.get(0);
         return path.substring(path.lastIndexOf('/') + 1);
     }
@@ -31,7 +32,7 @@ record Program(List<String> words) {
      *
      * @param session the words that put the program into its session
      */
-    ChildProcess startStopped(List<String> session, Lease lease, String id, Terminal terminal) throws IOException {
+    public ChildProcess startStopped(List<String> session, Lease lease, String id, Terminal terminal) throws IOException {
         List<String> command = new ArrayList<>(session);
         command.addAll(List.of(Posix.SHELL, "-c", GATE, "rlock"));
         command.add("LOCK_NAME=" + lease.name());

@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
 import io.netty.handler.ssl.SslContextBuilder;
 import io.r2dbc.pool.ConnectionPool;
@@ -30,7 +30,7 @@ import org.mariadb.r2dbc.util.HostAddress;
 import reactor.core.publisher.Mono;
 
 /** Translates an address for the R2DBC drivers of PostgreSQL, MySQL and MariaDB. */
-final class SqlDriver {
+public final class SqlDriver {
     /** One of libpq's options: {@code -c name=value} or {@code --name=value}. */
     private static final Pattern SETTING = Pattern.compile("\\G(?:-c *|--)([\\w.-]+)=([^ \\\\]*)(?: +|$)");
 
@@ -77,7 +77,7 @@ final class SqlDriver {
                 .build());
     }
 
-    static ConnectionFactoryOptions options(Address address) {
+    public static ConnectionFactoryOptions options(Address address) {
         String example = ", as in " + address.scheme() + "://USER@HOST/DATABASE";
         if (address.database().isEmpty() && address.kind() != StoreKind.POSTGRESQL) {
             throw new IllegalArgumentException("the URL must name its database" + example);

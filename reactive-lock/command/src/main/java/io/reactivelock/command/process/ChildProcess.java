@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param exit its exit code, or 128 plus the number of the signal that killed it
  */
-record ChildProcess(ProcessHandle handle, CompletableFuture<Integer> exit) {
-    boolean isAlive() {
+public record ChildProcess(ProcessHandle handle, CompletableFuture<Integer> exit) {
+    public boolean isAlive() {
         return !exit.isDone();
     }
 }

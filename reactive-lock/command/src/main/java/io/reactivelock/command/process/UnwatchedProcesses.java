@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.process;
 
 import java.util.HashSet;
 import java.util.List;
@@ -9,19 +9,19 @@ import java.util.function.Predicate;
  * The processes of a program whose {@link Watchdog} has failed. This class finds them by the watchdog's rules, but
  * starts no process or thread, because a limit on processes can be the cause. Not thread-safe. (O8)
  */
-final class UnwatchedProcesses {
+public final class UnwatchedProcesses {
     private final ProcessHandle program;
     private final String mark;
     private final Set<ProcessHandle> known = new HashSet<>();
 
-    UnwatchedProcesses(ProcessHandle program, String id) {
+    public UnwatchedProcesses(ProcessHandle program, String id) {
         this.program = program;
         mark = Watchdog.mark(id) + "=";
         known.add(program);
     }
 
     /** Searches once, and sends KILL. Returns true only if the search worked and found no living process. */
-    boolean kill() {
+    public boolean kill() {
         try {
             // Reading the variables of a process can block, so the other rules come first.
             boolean sessionIsOurs =

@@ -1,4 +1,4 @@
-package io.reactivelock.command;
+package io.reactivelock.command.terminal;
 
 import java.io.PrintStream;
 import java.io.StringWriter;
@@ -11,13 +11,13 @@ import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.json.JsonWriteFeature;
 
 /** Prints one JSON object per line. The output is ASCII, so that a lock name cannot control a terminal. */
-final class JsonLines {
+public final class JsonLines {
     private static final JsonFactory FACTORY =
             JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
 
     private JsonLines() {}
 
-    static void print(PrintStream out, Map<String, ? extends @Nullable Object> object) {
+    public static void print(PrintStream out, Map<String, ? extends @Nullable Object> object) {
         StringWriter line = new StringWriter();
         try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), line)) {
             write(json, object);

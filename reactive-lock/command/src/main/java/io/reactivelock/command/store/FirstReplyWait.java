@@ -1,6 +1,7 @@
-package io.reactivelock.command;
+package io.reactivelock.command.store;
 
 import io.reactivelock.LockBackendException;
+import io.reactivelock.command.terminal.TimeText;
 import io.reactivelock.fencing.FencingGuardException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,12 +17,12 @@ import reactor.util.retry.Retry;
  *
  * @param silence makes the failure from a message and the last attempt's failure
  */
-record FirstReplyWait(String server, Duration time, BiFunction<String, @Nullable Throwable, RuntimeException> silence) {
-    static final FirstReplyWait FOR_STORE = new FirstReplyWait(
+public record FirstReplyWait(String server, Duration time, BiFunction<String, @Nullable Throwable, RuntimeException> silence) {
+    public static final FirstReplyWait FOR_STORE = new FirstReplyWait(
             "store",
             Duration.ofSeconds(30),
             (message, cause) -> new LockBackendException("", LockBackendException.Kind.TRANSIENT, message, cause));
-    static final FirstReplyWait FOR_GUARD = new FirstReplyWait(
+    public static final FirstReplyWait FOR_GUARD = new FirstReplyWait(
             "guard",
             Duration.ofSeconds(60),
             (message, cause) -> new FencingGuardException(FencingGuardException.Kind.UNKNOWN, message, cause));
@@ -29,10 +30,10 @@ record FirstReplyWait(String server, Duration time, BiFunction<String, @Nullable
     private static final Duration SLOW = Duration.ofSeconds(3);
 
     /** Repeats an idempotent call until the time is over. */
-    Mono<Void> await(Mono<Void> call) {
+    public Mono<Void> await(Mono<Void> call) {
         AtomicReference<@Nullable Throwable> last = new AtomicReference<>();
         AtomicLong start = new AtomicLong();
-        String message = "the " + server + " did not reply within " + RunOptions.text(time);
+        String message = "the " + server + " did not reply within " + TimeText.of(time);
         return call.doFirst(() -> start.set(System.nanoTime()))
                 .doOnError(last::set)
                 .retryWhen(Retry.indefinitely()
@@ -40,7 +41,7 @@ record FirstReplyWait(String server, Duration time, BiFunction<String, @Nullable
                 .timeout(time, Mono.error(() -> silence.apply(message, last.get())));
     }
 
-    static boolean mayPass(Throwable failure) {
+    public static boolean mayPass(Throwable failure) {
         return (failure instanceof LockBackendException store && store.isTransient())
                 || (failure instanceof FencingGuardException guard && guard.isTransient());
     }
