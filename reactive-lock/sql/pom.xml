@@ -17,6 +17,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.projectreactor</groupId>
       <artifactId>reactor-core</artifactId>
     </dependency>

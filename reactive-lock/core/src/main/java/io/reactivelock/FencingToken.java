@@ -1,5 +1,6 @@
 package io.reactivelock;
 
+import io.reactivelock.shared.internal.Texts;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -65,8 +66,8 @@ public record FencingToken(
     public void requireFor(String resource) {
         if (lock != null && !lock.equals(resource)) {
             throw new IllegalArgumentException(
-                    "the token belongs to lock '%s', not to resource '%.200s'; call forAnyResource() if this lock protects the resource"
-                            .formatted(lock, resource));
+                    "the token belongs to lock '" + lock + "', not to resource " + Texts.quoted(resource)
+                            + "; call forAnyResource() if this lock protects the resource");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing;
 
 import io.reactivelock.CheckReturnValue;
+import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -140,10 +141,6 @@ public final class FencingGuardOptions {
     }
 
     private static Duration require(String what, Duration value) {
-        Objects.requireNonNull(value, what);
-        if (value.compareTo(MIN) < 0 || value.compareTo(MAX) > 0) {
-            throw new IllegalArgumentException(what + " must be from " + MIN + " to " + MAX + ", but was " + value);
-        }
-        return value;
+        return Checks.inRange(what, value, MIN, MAX);
     }
 }

@@ -4,6 +4,7 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardObserver;
+import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -79,7 +80,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions maxKeyLength(int value) {
-        int checked = require("max key length", value, 1024);
+        int checked = Checks.inRange("max key length", value, 1, 1024);
         return with(copy -> copy.maxKeyLength = checked);
     }
 
@@ -91,7 +92,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions maxRequestBody(int value) {
-        int checked = require("max request body", value, 256 * MIB);
+        int checked = Checks.inRange("max request body", value, 1, 256 * MIB);
         return with(copy -> copy.maxRequestBody = checked);
     }
 
@@ -104,7 +105,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions maxResponseBody(int value) {
-        int checked = require("max response body", value, 4 * MIB);
+        int checked = Checks.inRange("max response body", value, 1, 4 * MIB);
         return with(copy -> copy.maxResponseBody = checked);
     }
 
@@ -116,7 +117,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions expiry(Duration value) {
-        Duration checked = require("expiry", value, Duration.ofSeconds(1), Duration.ofDays(3650));
+        Duration checked = Checks.inRange("expiry", value, Duration.ofSeconds(1), Duration.ofDays(3650));
         return with(copy -> copy.expiry = checked);
     }
 
@@ -128,7 +129,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions sweepInterval(Duration value) {
-        Duration checked = require("sweep interval", value, MIN, Duration.ofDays(1));
+        Duration checked = Checks.inRange("sweep interval", value, MIN, Duration.ofDays(1));
         return with(copy -> copy.sweepInterval = checked);
     }
 
@@ -141,7 +142,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions maxWait(Duration value) {
-        Duration checked = require("max wait", value, MIN, Duration.ofHours(1));
+        Duration checked = Checks.inRange("max wait", value, MIN, Duration.ofHours(1));
         return with(copy -> copy.maxWait = checked);
     }
 
@@ -154,7 +155,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions timeLimit(Duration value) {
-        Duration checked = require("time limit", value, MIN, Duration.ofHours(1));
+        Duration checked = Checks.inRange("time limit", value, MIN, Duration.ofHours(1));
         return with(copy -> copy.timeLimit = checked);
     }
 
@@ -178,7 +179,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions maxRunning(int value) {
-        int checked = require("max running", value, 0, 100_000);
+        int checked = Checks.inRange("max running", value, 0, 100_000);
         return with(copy -> copy.maxRunning = checked);
     }
 
@@ -190,7 +191,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions maxQueueTime(Duration value) {
-        Duration checked = require("max queue time", value, MIN, Duration.ofHours(1));
+        Duration checked = Checks.inRange("max queue time", value, MIN, Duration.ofHours(1));
         return with(copy -> copy.maxQueueTime = checked);
     }
 
@@ -202,7 +203,7 @@ public final class IdempotencyOptions {
      * @return a changed copy
      */
     public IdempotencyOptions maxMemory(int value) {
-        int checked = require("max memory", value, MIB, 1024 * MIB);
+        int checked = Checks.inRange("max memory", value, MIB, 1024 * MIB);
         return with(copy -> copy.maxMemory = checked);
     }
 
@@ -312,24 +313,6 @@ public final class IdempotencyOptions {
         Values copy = values.copy();
         change.accept(copy);
         return new IdempotencyOptions(copy);
-    }
-
-    private static int require(String what, int value, int max) {
-        return require(what, value, 1, max);
-    }
-
-    private static int require(String what, int value, int min, int max) {
-        if (value < min || value > max) {
-            throw new IllegalArgumentException(what + " must be from " + min + " to " + max + ", but was " + value);
-        }
-        return value;
-    }
-
-    private static Duration require(String what, Duration value, Duration min, Duration max) {
-        if (Objects.requireNonNull(value, what).compareTo(min) < 0 || value.compareTo(max) > 0) {
-            throw new IllegalArgumentException(what + " must be from " + min + " to " + max + ", but was " + value);
-        }
-        return value;
     }
 
     /** Changes only before the final field of its options publishes it. */

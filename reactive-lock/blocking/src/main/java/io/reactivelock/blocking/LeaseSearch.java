@@ -12,6 +12,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
@@ -89,7 +90,7 @@ final class LeaseSearch {
 
     private static FencingGuardException noReply(Lease lease, Duration limit, Throwable timeout) {
         String message =
-                "advance of lock '" + lease.name() + "': the guard did not reply within " + limit.toMillis() + " ms";
+                "advance of lock '" + lease.name() + "': the guard did not reply within " + Texts.millis(limit);
         return new FencingGuardException(Kind.TRANSIENT, message, timeout);
     }
 

@@ -155,13 +155,12 @@ final class Job {
                         found.isPermits() == options.request().permits().isPresent())
                 .flatMapIterable(found -> found.lock().holds())
                 .take(ListedLock.SHOWN_WAITERS)
-                .concatMap(hold -> operations
-                        .client(hold.holder())
-                        .map(Object::toString)
-                        .defaultIfEmpty(
-                                hold.isRevoked()
-                                        ? "a revoked holder"
-                                        : hold.holder().toString()))
+                .concatMap(hold -> hold.isRevoked()
+                        ? Mono.just("a revoked holder")
+                        : operations
+                                .client(hold.holder())
+                                .singleOptional()
+                                .map(client -> LockText.nameOf(hold.holder(), client)))
                 .reduce((some, next) -> some + ", " + next)
                 .map(names -> lock + " is held by " + names)
                 .onErrorResume(e -> Mono.just("the holder of " + lock + " is unknown: " + stores.describe(e)));

@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
@@ -20,17 +21,23 @@ import org.jspecify.annotations.Nullable;
 /** Describes locks for a terminal and as JSON. Looks each client up once. */
 final class LockText {
     private final LockOperations operations;
-    private final Map<Long, Optional<String>> clients = new HashMap<>();
+    private final Map<Long, Optional<ClientInfo>> clients = new HashMap<>();
 
     LockText(LockOperations operations) {
         this.operations = operations;
     }
 
-    /** Returns the holder's client in words, or else the holder. */
+    /** Returns the client of a holder or waiter in words, or else the holder's id. */
+    static String nameOf(Holder holder, Optional<ClientInfo> client) {
+        return client.map(info -> Terminal.safe(info.toString())).orElseGet(holder::toString);
+    }
+
     String holderOf(ListedHold hold) {
-        return hold.isRevoked()
-                ? "(revoked)"
-                : client(hold.holder()).map(Terminal::safe).orElse(hold.holder().toString());
+        return hold.isRevoked() ? "(revoked)" : nameOf(hold.holder());
+    }
+
+    private String nameOf(Holder holder) {
+        return nameOf(holder, client(holder));
     }
 
     /** Returns all holders in a few words. */
@@ -59,9 +66,7 @@ final class LockText {
         }
         lines.add(field("waiting", Long.toString(lock.waiting())));
         for (ListedWaiter waiter : lock.firstWaiters()) {
-            String who = client(waiter.holder())
-                    .map(Terminal::safe)
-                    .orElse(waiter.holder().toString());
+            String who = nameOf(waiter.holder());
             lines.add(field("", waiter.waitedFor() == null ? who : who + ", for " + time(waiter.waitedFor())));
         }
         return lines;
@@ -107,14 +112,14 @@ final class LockText {
     private Map<String, @Nullable Object> identity(Holder holder) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("holder", holder.toString());
-        fields.put("client", client(holder).orElse(null));
+        fields.put("client", client(holder).map(Object::toString).orElse(null));
         return fields;
     }
 
-    private Optional<String> client(Holder holder) {
+    private Optional<ClientInfo> client(Holder holder) {
         return clients.computeIfAbsent(
                 holder.client(),
-                id -> operations.client(holder).map(Object::toString).blockOptional());
+                id -> operations.client(holder).blockOptional());
     }
 
     private static @Nullable Long millis(@Nullable Duration time) {

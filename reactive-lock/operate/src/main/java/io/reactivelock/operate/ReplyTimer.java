@@ -1,6 +1,7 @@
 package io.reactivelock.operate;
 
 import io.reactivelock.LockBackendException;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -12,7 +13,7 @@ record ReplyTimer(Scheduler scheduler, Duration timeout) {
         Mono<T> silence = Mono.error(() -> new LockBackendException(
                 name,
                 LockBackendException.Kind.UNKNOWN,
-                "the store did not reply within " + timeout.toMillis() + " ms",
+                "the store did not reply within " + Texts.millis(timeout),
                 null));
         return request.timeout(timeout, silence, scheduler).onErrorStop(); // G11
     }

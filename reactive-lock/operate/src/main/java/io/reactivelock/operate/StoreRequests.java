@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
@@ -56,7 +57,7 @@ record StoreRequests(LockDirectory directory, @Nullable FencingGuard guard, Repl
         Duration limit = timer.timeout().plus(guard.options().lockTimeout());
         Mono<T> silence = Mono.error(() -> new FencingGuardException(
                 FencingGuardException.Kind.UNKNOWN,
-                "the guard's storage did not reply within " + limit.toMillis() + " ms",
+                "the guard's storage did not reply within " + Texts.millis(limit),
                 null));
         return request.timeout(limit, silence, timer.scheduler()).onErrorStop(); // G11
     }

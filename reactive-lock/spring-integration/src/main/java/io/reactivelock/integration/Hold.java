@@ -6,6 +6,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.Wait;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.concurrent.TimeUnit;
@@ -160,7 +161,7 @@ final class Hold {
                         .timeout(
                                 replyLimit,
                                 Mono.error(() -> new DataAccessResourceFailureException(
-                                        message + " within " + replyLimit.toMillis() + " ms"))))
+                                        message + " within " + Texts.millis(replyLimit)))))
                 .orElseThrow();
     }
 

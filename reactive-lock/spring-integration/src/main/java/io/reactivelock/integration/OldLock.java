@@ -3,6 +3,7 @@ package io.reactivelock.integration;
 import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.BlockingRequests;
 import io.reactivelock.blocking.internal.Wait;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
@@ -172,8 +173,7 @@ final class OldLock {
     }
 
     private Duration interval() {
-        Duration chosen = request.renewalInterval().orElseThrow();
-        return chosen.compareTo(ttl.dividedBy(3)) < 0 ? chosen : ttl.dividedBy(3);
+        return BlockingRequests.renewalInterval(ttl, request.renewalInterval().orElseThrow());
     }
 
     private boolean renew(Duration next, CompletableFuture<Boolean> done) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardObserver.RequestOutcome;
 import io.reactivelock.idempotency.IdempotencyOptions;
+import io.reactivelock.shared.internal.Texts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -77,7 +78,7 @@ public final class Problem extends RuntimeException {
         return new Problem(
                 Type.BODY_TIMEOUT,
                 "The body of a request with an Idempotency-Key must arrive within "
-                        + options.timeLimit().toMillis() + " ms.");
+                        + Texts.millis(options.timeLimit()) + ".");
     }
 
     public static Problem responseTooLarge(IdempotencyOptions options) {
@@ -90,8 +91,8 @@ public final class Problem extends RuntimeException {
     public static Problem timeLimit(IdempotencyOptions options) {
         return new Problem(
                 Type.TIME_LIMIT,
-                "The response was not complete within " + options.timeLimit().toMillis()
-                        + " ms, so the request was rolled back.");
+                "The response was not complete within " + Texts.millis(options.timeLimit())
+                        + ", so the request was rolled back.");
     }
 
     public static Problem unsupportedBody(String detail) {

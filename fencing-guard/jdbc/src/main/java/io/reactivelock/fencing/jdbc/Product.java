@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.sql.internal.ProductNames;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -22,7 +23,7 @@ enum Product {
     static @Nullable Product find(Connection connection) throws SQLException {
         DatabaseMetaData about = connection.getMetaData();
         String name = about.getDatabaseProductName().toLowerCase(Locale.ROOT);
-        if (name.contains("mysql") || name.contains("mariadb")) {
+        if (ProductNames.isMySql(name)) {
             return FAILOVER.matcher(url(about)).find() ? MYSQL_WITH_FAILOVER : MYSQL;
         }
         return name.contains("postgresql") ? POSTGRESQL : null;

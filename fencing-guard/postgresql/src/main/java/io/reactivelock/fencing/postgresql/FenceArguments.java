@@ -2,6 +2,7 @@ package io.reactivelock.fencing.postgresql;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.shared.internal.Checks;
 import java.util.Objects;
 
 /** Validation of the guard's arguments. */
@@ -53,10 +54,7 @@ final class FenceArguments {
         if (text.isEmpty()) {
             throw new IllegalArgumentException(what + " must not be empty");
         }
-        if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
-            // the drivers would send a question mark, so two names would be one
-            throw new IllegalArgumentException(what + " must be valid Unicode, but had an unpaired surrogate");
-        }
+        Checks.validUnicode(what, text);
         if (text.indexOf(0) >= 0) {
             throw new IllegalArgumentException(
                     what + " must not contain a NUL character, which PostgreSQL cannot store");

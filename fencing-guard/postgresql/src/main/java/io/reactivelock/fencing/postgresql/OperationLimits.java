@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.postgresql;
 
+import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -36,9 +37,7 @@ public final class OperationLimits {
      * @param value 1 to 8,000,000 characters
      */
     public static void requireMaxResult(int value) {
-        if (value < 1 || value > LONGEST_RESULT) {
-            throw new IllegalArgumentException("max result must be from 1 to " + LONGEST_RESULT + ", but was " + value);
-        }
+        Checks.inRange("max result", value, 1, LONGEST_RESULT);
     }
 
     /**

@@ -10,6 +10,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.RecordFencingGuard;
+import io.reactivelock.shared.internal.Texts;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -233,8 +234,7 @@ public final class RedisFencingGuard extends RecordFencingGuard {
                         e -> hasCode(e, "CROSSSLOT") || hasCode(e, "ERR CROSSSLOT"),
                         e -> new FencingGuardException(
                                 Kind.PERMANENT,
-                                "in a Cluster, a key with '}' needs a hash tag such as {name}, unlike '%.200s'"
-                                        .formatted(key),
+                                "in a Cluster, a key with '}' needs a hash tag such as {name}, unlike " + Texts.quoted(key),
                                 e));
     }
 

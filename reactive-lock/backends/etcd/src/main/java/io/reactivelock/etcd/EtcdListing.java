@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
@@ -64,7 +65,7 @@ final class EtcdListing implements LockListing {
             return ByteString.copyFrom(HexFormat.of().parseHex(cursor));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "cursor must come from the previous step, but was '%.200s'".formatted(cursor), e);
+                    "cursor must come from the previous step, but was " + Texts.quoted(cursor), e);
         }
     }
 

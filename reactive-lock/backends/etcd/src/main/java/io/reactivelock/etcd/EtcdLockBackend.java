@@ -2,11 +2,13 @@ package io.reactivelock.etcd;
 
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
-import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import io.reactivelock.Holder;
+import io.reactivelock.etcd.internal.EtcdChannels;
+import io.reactivelock.shared.internal.Checks;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -26,7 +28,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -62,8 +63,6 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
     private static final String DEFAULT_KEY_PREFIX = "lock/";
     private static final Pattern KEY_PREFIX = Pattern.compile("[\\w.:/-]{1,64}");
     private static final int DEFAULT_PORT = 2379;
-    /** Well above the shortest ping interval that etcd accepts, which is 5 s by default. */
-    private static final Duration PING_INTERVAL = Duration.ofSeconds(10);
 
     private final Settings settings;
     private final ClientClock clock = new ClientClock();
@@ -151,15 +150,11 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
         boolean secure = "https".equals(uri.getScheme());
         if (uri.getHost() == null || !(secure || "http".equals(uri.getScheme()))) {
             throw new IllegalArgumentException(
-                    "endpoint must be http://host:port or https://host:port, but was '%.200s'".formatted(endpoint));
+                    "endpoint must be http://host:port or https://host:port, but was " + Texts.quoted(endpoint));
         }
         ChannelCredentials credentials = secure ? TlsChannelCredentials.create() : InsecureChannelCredentials.create();
         int port = uri.getPort() == -1 ? DEFAULT_PORT : uri.getPort();
-        return Grpc.newChannelBuilderForAddress(uri.getHost(), port, credentials)
-                .maxInboundMessageSize(Integer.MAX_VALUE) // as in etcd's own client: a batch can read many long queues
-                .keepAliveTime(PING_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)
-                .keepAliveTimeout(PING_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)
-                .build();
+        return EtcdChannels.open(uri.getHost(), port, credentials);
     }
 
     /**
@@ -189,7 +184,7 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
     public EtcdLockBackend keyPrefix(String value) {
         if (!KEY_PREFIX.matcher(value).matches()) {
             throw new IllegalArgumentException(
-                    "keyPrefix must be 1 to 64 letters, digits and . _ : / -, but was '%.200s'".formatted(value));
+                    "keyPrefix must be 1 to 64 letters, digits and . _ : / -, but was " + Texts.quoted(value));
         }
         return new EtcdLockBackend(new Settings(
                 settings.channels, settings.own, value, settings.replyTimeout, settings.user, settings.password));
@@ -205,10 +200,7 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
      * @throws IllegalArgumentException if the value is out of range
      */
     public EtcdLockBackend replyTimeout(Duration value) {
-        if (value.compareTo(MIN_REPLY_TIMEOUT) < 0 || value.compareTo(MAX_REPLY_TIMEOUT) > 0) {
-            throw new IllegalArgumentException("replyTimeout must be from " + MIN_REPLY_TIMEOUT + " to "
-                    + MAX_REPLY_TIMEOUT + ", but was " + value);
-        }
+        Checks.inRange("replyTimeout", value, MIN_REPLY_TIMEOUT, MAX_REPLY_TIMEOUT);
         return new EtcdLockBackend(new Settings(
                 settings.channels, settings.own, settings.keyPrefix, value, settings.user, settings.password));
     }

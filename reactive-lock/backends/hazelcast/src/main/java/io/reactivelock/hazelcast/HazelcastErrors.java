@@ -7,6 +7,7 @@ import com.hazelcast.cp.exception.CPGroupDestroyedException;
 import com.hazelcast.spi.exception.DistributedObjectDestroyedException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 
 /** Classifies the errors of Hazelcast as permanent, transient or unknown. */
@@ -30,7 +31,7 @@ final class HazelcastErrors {
         return new LockBackendException(
                 name,
                 Kind.UNKNOWN,
-                "Hazelcast: the CP subsystem did not reply within " + timeout.toMillis() + " ms."
+                "Hazelcast: the CP subsystem did not reply within " + Texts.millis(timeout) + "."
                         + " It is unreachable, is starting, or has lost its majority, as after a rolling restart."
                         + " After each restart, call promoteToCPMember() on the new member, and removeCPMember()"
                         + " for a crashed one. If the majority is gone, stop all lock holders and call reset(),"

@@ -7,6 +7,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.record.LockRecord;
 import io.reactivelock.record.RecordStore;
+import io.reactivelock.shared.internal.Texts;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -140,7 +141,7 @@ final class HazelcastRecordStore implements RecordStore {
     private static LockRecord record(Object value) {
         String[] parts = ((String) value).split(" ", -1);
         if (parts.length != 6) {
-            throw new IllegalArgumentException("'%.200s'".formatted(value));
+            throw new IllegalArgumentException(Texts.quoted((String) value));
         }
         return new LockRecord(
                 Long.parseLong(parts[0]),

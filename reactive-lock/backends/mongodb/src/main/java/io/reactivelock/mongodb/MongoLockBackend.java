@@ -1,12 +1,10 @@
 package io.reactivelock.mongodb;
 
 import com.mongodb.ConnectionString;
-import com.mongodb.MongoClientSettings;
-import com.mongodb.connection.ClusterConnectionMode;
-import com.mongodb.connection.ClusterSettings;
 import com.mongodb.reactivestreams.client.MongoClient;
 import com.mongodb.reactivestreams.client.MongoClients;
 import com.mongodb.reactivestreams.client.MongoCollection;
+import io.reactivelock.mongodb.internal.MongoDefaults;
 import io.reactivelock.record.RecordLockBackend;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.DelegatingLockBackend;
@@ -36,9 +34,6 @@ import reactor.core.publisher.Mono;
  * timeouts and permissions.
  */
 public final class MongoLockBackend extends DelegatingLockBackend {
-    private static final String DATABASE = "reactive_lock";
-    private static final String COLLECTION = "locks";
-    private static final int TIMEOUT_SECONDS = 5;
     private static final int OPERATION_TIMEOUT_SECONDS = 10;
 
     private final LockNotes notes;
@@ -63,26 +58,8 @@ public final class MongoLockBackend extends DelegatingLockBackend {
      */
     public static MongoLockBackend create(String connectionString) {
         ConnectionString parsed = new ConnectionString(connectionString);
-        MongoClient client = MongoClients.create(MongoClientSettings.builder()
-                .applyToClusterSettings(cluster -> cluster.serverSelectionTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS))
-                .applyToSocketSettings(socket -> socket.connectTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .readTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS))
-                .applyToConnectionPoolSettings(
-                        pool -> pool.maxConnectionLifeTime(connectionLifeSeconds(parsed), TimeUnit.SECONDS))
-                .applyConnectionString(parsed)
-                .build());
-        String database = Objects.requireNonNullElse(parsed.getDatabase(), DATABASE);
-        return new MongoLockBackend(client.getDatabase(database).getCollection(COLLECTION), client::close);
-    }
-
-    /**
-     * Without discovery, the driver keeps its connections to a former primary. That server still answers reads, so a
-     * waiter would see no error to react to. Zero means no limit. (G10)
-     */
-    private static int connectionLifeSeconds(ConnectionString address) {
-        ClusterSettings cluster =
-                ClusterSettings.builder().applyConnectionString(address).build();
-        return cluster.getMode() == ClusterConnectionMode.SINGLE ? TIMEOUT_SECONDS : 0;
+        MongoClient client = MongoClients.create(MongoDefaults.settings(parsed).build());
+        return new MongoLockBackend(MongoDefaults.locks(client, parsed), client::close);
     }
 
     /**

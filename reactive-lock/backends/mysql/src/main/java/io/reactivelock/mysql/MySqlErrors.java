@@ -4,6 +4,7 @@ import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.MySqlSessions;
@@ -48,7 +49,7 @@ final class MySqlErrors {
         }
         return error instanceof TimeoutException
                 ? new LockBackendException(
-                        what, Kind.UNKNOWN, "no reply from MySQL within " + timeout.toMillis() + " ms", null)
+                        what, Kind.UNKNOWN, "no reply from MySQL within " + Texts.millis(timeout), null)
                 : ofStatement(what, error);
     }
 
@@ -56,8 +57,8 @@ final class MySqlErrors {
         return new LockBackendException(
                 what,
                 Kind.TRANSIENT,
-                "no connection to MySQL within " + within.toMillis()
-                        + " ms; the pool is exhausted, or the server does not answer",
+                "no connection to MySQL within " + Texts.millis(within)
+                        + "; the pool is exhausted, or the server does not answer",
                 null);
     }
 

@@ -8,16 +8,14 @@ import static io.reactivelock.sql.internal.SqlValues.millis;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.Consistency;
-import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LossSignals;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
-import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.SqlPermits;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,19 +23,18 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The backend for permits. It shares the connections and the doorbell of the lock backend. (I8, I9) */
-final class MySqlPermits implements LockBackend, WaitQueue {
+final class MySqlPermits extends SqlPermits {
     private static final String ACQUIRE = "CALL reactive_lock_permit_acquire_1(?, ?, ?, ?, ?, ?, ?, ?, ?)";
     private static final String RELEASE = "CALL reactive_lock_permit_release_1(?, ?, 0)";
     private static final String CLEAN = "CALL reactive_lock_permit_clean_1(?, ?)";
 
-    private final LockBackend locks;
     private final MySqlConnections connections;
     private final Doorbell doorbell;
     private final BackendTimes times;
     private final BatchRenewal renewal;
 
     MySqlPermits(LockBackend locks, MySqlConnections connections, Doorbell doorbell, BackendTimes times) {
-        this.locks = locks;
+        super(locks);
         this.connections = connections;
         this.doorbell = doorbell;
         this.times = times;
@@ -88,11 +85,6 @@ final class MySqlPermits implements LockBackend, WaitQueue {
     }
 
     @Override
-    public Mono<Void> leave(String name, Holder holder) {
-        return release(name, holder).then();
-    }
-
-    @Override
     public Flux<WaitSignal> signals() {
         return doorbell.signals();
     }
@@ -105,36 +97,5 @@ final class MySqlPermits implements LockBackend, WaitQueue {
     @Override
     public Optional<LockDirectory> directory() {
         return Optional.of(new MySqlDirectory(DirectorySql.PERMITS, connections));
-    }
-
-    @Override
-    public Optional<WaitQueue> waitQueue() {
-        return Optional.of(this);
-    }
-
-    @Override
-    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
-        return prefix.isEmpty() ? locks.forgetUnused(prefix, unused) : Mono.just(false);
-    }
-
-    @Override
-    public Consistency consistency() {
-        return locks.consistency();
-    }
-
-    @Override
-    public LeaseTimes leaseTimes() {
-        return locks.leaseTimes();
-    }
-
-    @Override
-    public Mono<Void> ping() {
-        return locks.ping();
-    }
-
-    /** Does nothing, because the lock backend owns the connections. */
-    @Override
-    public Mono<Void> close() {
-        return Mono.empty();
     }
 }

@@ -4,6 +4,7 @@ import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.NoConnectionException;
 import io.reactivelock.sql.internal.PostgresDrivers;
@@ -64,8 +65,8 @@ final class PostgresErrors {
         return new LockBackendException(
                 what,
                 Kind.TRANSIENT,
-                "no connection to PostgreSQL within " + within.toMillis()
-                        + " ms; the pool is exhausted, or the server does not answer",
+                "no connection to PostgreSQL within " + Texts.millis(within)
+                        + "; the pool is exhausted, or the server does not answer",
                 null);
     }
 
@@ -127,7 +128,7 @@ final class PostgresErrors {
 
     private static LockBackendException noReply(String what, Duration within) {
         return new LockBackendException(
-                what, Kind.UNKNOWN, "no reply from PostgreSQL within " + within.toMillis() + " ms", null);
+                what, Kind.UNKNOWN, "no reply from PostgreSQL within " + Texts.millis(within), null);
     }
 
     /** Returns the error that a write would get, for a read that has reached a read-only server. */

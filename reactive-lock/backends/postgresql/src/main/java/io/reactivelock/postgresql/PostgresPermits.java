@@ -3,15 +3,12 @@ package io.reactivelock.postgresql;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.spi.Consistency;
-import io.reactivelock.spi.LeaseTimes;
-import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
-import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.SqlPermits;
 import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +17,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The backend for permits. It shares the connections and the channel of the lock backend. */
-final class PostgresPermits implements LockBackend, WaitQueue {
+final class PostgresPermits extends SqlPermits {
     private static final String ACQUIRE =
             "SELECT reactive_lock_permit_acquire_2($1::pg_catalog.text, $2, $3, $4, $5::pg_catalog.text, $6, $7, $8, $9)";
     private static final String RELEASE = "SELECT reactive_lock_permit_release_2($1::pg_catalog.text, $2)";
@@ -33,6 +30,7 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     private final BackendTimes times;
 
     PostgresPermits(PostgresLockBackend locks, PostgresConnections connections, String channel, BackendTimes times) {
+        super(locks);
         this.locks = locks;
         this.connections = connections;
         this.channel = channel;
@@ -86,11 +84,6 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     }
 
     @Override
-    public Mono<Void> leave(String name, Holder holder) {
-        return release(name, holder).then();
-    }
-
-    @Override
     public Flux<WaitSignal> signals() {
         return locks.signals();
     }
@@ -98,36 +91,5 @@ final class PostgresPermits implements LockBackend, WaitQueue {
     @Override
     public Optional<LockDirectory> directory() {
         return Optional.of(new PostgresDirectory(DirectorySql.PERMITS, connections));
-    }
-
-    @Override
-    public Optional<WaitQueue> waitQueue() {
-        return Optional.of(this);
-    }
-
-    @Override
-    public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
-        return prefix.isEmpty() ? locks.forgetUnused(prefix, unused) : Mono.just(false);
-    }
-
-    @Override
-    public Consistency consistency() {
-        return locks.consistency();
-    }
-
-    @Override
-    public LeaseTimes leaseTimes() {
-        return locks.leaseTimes();
-    }
-
-    @Override
-    public Mono<Void> ping() {
-        return locks.ping();
-    }
-
-    /** Does nothing, because the lock backend owns the connections. */
-    @Override
-    public Mono<Void> close() {
-        return Mono.empty();
     }
 }

@@ -1,6 +1,7 @@
 package io.reactivelock.redis;
 
 import io.lettuce.core.RedisURI;
+import io.reactivelock.shared.internal.Texts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -10,8 +11,6 @@ import java.util.stream.Collectors;
 
 /** Quotes a server's address and the driver's messages, shortened and without passwords. */
 final class FailureText {
-    private static final int LONGEST_QUOTE = 200;
-
     /** Redis echoes the arguments of an unknown command. For AUTH, they contain the password. */
     private static final Pattern ARGUMENTS = Pattern.compile(",? with args beginning with.*", Pattern.DOTALL);
 
@@ -53,6 +52,6 @@ final class FailureText {
                 .replaceFirst("")
                 .replace("/<unresolved>", "")
                 .strip();
-        return text.length() <= LONGEST_QUOTE ? text : text.substring(0, LONGEST_QUOTE) + "...";
+        return Texts.shortened(text);
     }
 }

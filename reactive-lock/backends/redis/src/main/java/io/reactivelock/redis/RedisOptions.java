@@ -1,5 +1,6 @@
 package io.reactivelock.redis;
 
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ record RedisOptions(
     private static void checkPrefix(String prefix) {
         if (!KEY_PREFIX.matcher(prefix).matches()) {
             throw new IllegalArgumentException(
-                    "a key prefix has 1 to 64 letters, digits and . _ : -, unlike '%.200s'".formatted(prefix));
+                    "a key prefix has 1 to 64 letters, digits and . _ : -, unlike " + Texts.quoted(prefix));
         }
     }
 

@@ -31,10 +31,15 @@ public final class BlockingRequests {
      * @return the request
      */
     public static LockRequest of(LockRequest template, Duration leaseTime, Duration longestInterval) {
-        Duration third = leaseTime.dividedBy(3);
         return template.withoutRenewal()
                 .leaseTime(leaseTime)
-                .renewalInterval(third.compareTo(longestInterval) < 0 ? third : longestInterval)
+                .renewalInterval(renewalInterval(leaseTime, longestInterval))
                 .uncancellableWork();
+    }
+
+    /** Returns the time between two renewals: a third of the lease time, but at most the longest interval. */
+    public static Duration renewalInterval(Duration leaseTime, Duration longestInterval) {
+        Duration third = leaseTime.dividedBy(3);
+        return third.compareTo(longestInterval) < 0 ? third : longestInterval;
     }
 }

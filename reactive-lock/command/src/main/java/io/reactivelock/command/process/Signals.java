@@ -14,7 +14,6 @@ import java.util.function.IntConsumer;
  */
 public final class Signals {
     private static final int INT = 2;
-    private static final String NO_MODULE = "this Java lacks the module jdk.unsupported, which handles signals";
 
     private static volatile boolean interrupted;
 
@@ -22,16 +21,7 @@ public final class Signals {
 
     /** Lets INT kill this JVM, which would otherwise exit with 130. Only then does a calling script stop. */
     public static void dieOfInterrupts() {
-        try {
-            Class<?> signalType = Class.forName("sun.misc.Signal");
-            Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
-            install(
-                    signalType.getMethod("handle", signalType, handlerType),
-                    signalType.getConstructor(String.class).newInstance("INT"),
-                    handlerType.getField("SIG_DFL").get(null));
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(NO_MODULE, e);
-        }
+        replace("INT", (handlerType, number) -> handlerType.getField("SIG_DFL").get(null));
     }
 
     /** Ends this JVM as INT has ended its program or its wait. Returns if that is not the cause of the exit code. */
@@ -56,27 +46,36 @@ public final class Signals {
      * @return restores the previous handler
      */
     public static Runnable handle(String name, IntConsumer handler) {
+        return replace(name, (handlerType, number) -> Proxy.newProxyInstance(
+                Signals.class.getClassLoader(), new Class<?>[] {handlerType}, (self, method, arguments) -> {
+                    if (method.getDeclaringClass() == Object.class) {
+                        return method.invoke(handler, arguments);
+                    }
+                    if (number == INT) {
+                        interrupted = true;
+                    }
+                    handler.accept(number);
+                    return null;
+                }));
+    }
+
+    @FunctionalInterface
+    private interface HandlerFactory {
+        Object create(Class<?> handlerType, int number) throws ReflectiveOperationException;
+    }
+
+    /** Installs a handler, and returns the action that restores the previous one. */
+    private static Runnable replace(String name, HandlerFactory handler) {
         try {
             Class<?> signalType = Class.forName("sun.misc.Signal");
             Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
             Object signal = signalType.getConstructor(String.class).newInstance(name);
             int number = (int) signalType.getMethod("getNumber").invoke(signal);
-            Object proxy = Proxy.newProxyInstance(
-                    Signals.class.getClassLoader(), new Class<?>[] {handlerType}, (self, method, arguments) -> {
-                        if (method.getDeclaringClass() == Object.class) {
-                            return method.invoke(handler, arguments);
-                        }
-                        if (number == INT) {
-                            interrupted = true;
-                        }
-                        handler.accept(number);
-                        return null;
-                    });
             Method install = signalType.getMethod("handle", signalType, handlerType);
-            Object previous = install(install, signal, proxy);
+            Object previous = install(install, signal, handler.create(handlerType, number));
             return () -> install(install, signal, previous);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(NO_MODULE, e);
+            throw new IllegalStateException("this Java lacks the module jdk.unsupported, which handles signals", e);
         }
     }
 

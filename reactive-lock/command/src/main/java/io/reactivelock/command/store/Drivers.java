@@ -3,16 +3,16 @@ package io.reactivelock.command.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.mongodb.ConnectionString;
-import com.mongodb.MongoClientSettings;
 import com.mongodb.reactivestreams.client.MongoClient;
 import com.mongodb.reactivestreams.client.MongoClients;
-import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import io.reactivelock.command.terminal.CommandFailure;
 import io.reactivelock.etcd.EtcdLockBackend;
+import io.reactivelock.etcd.internal.EtcdChannels;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.mongodb.MongoLockBackend;
+import io.reactivelock.mongodb.internal.MongoDefaults;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.zookeeper.ZooKeeperLockBackend;
 import java.net.InetAddress;
@@ -21,7 +21,6 @@ import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.StringJoiner;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ConnectStringParser;
@@ -59,8 +58,6 @@ public final class Drivers {
     }
 
     private static final class EtcdDriver {
-        private static final int PING_SECONDS = 10;
-
         static OpenStore<LockBackend> backend(Address address, @Nullable String prefix) {
             if (!address.database().isEmpty()) {
                 throw new IllegalArgumentException("an etcd URL has no path; set a key prefix with --prefix");
@@ -90,11 +87,7 @@ public final class Drivers {
                 tls.keyManager(certificates.keys());
             }
             return address.hosts().stream()
-                    .map(host -> Grpc.newChannelBuilderForAddress(host.name(), host.port(), tls.build())
-                            .maxInboundMessageSize(Integer.MAX_VALUE)
-                            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-                            .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
-                            .build())
+                    .map(host -> EtcdChannels.open(host.name(), host.port(), tls.build()))
                     .toList();
         }
     }
@@ -159,8 +152,6 @@ public final class Drivers {
     }
 
     private static final class MongoDriver {
-        private static final int SECONDS = 5;
-
         static OpenStore<LockBackend> backend(Address address) {
             Tls tls = address.tls();
             StringJoiner query = new StringJoiner("&", "?", "").add("tls=" + tls.isOn());
@@ -173,22 +164,13 @@ public final class Drivers {
                 return OpenStore.withoutSchema(MongoLockBackend.create(url), Mono.empty());
             }
             SSLContext context = Certificates.of(tls).context();
-            boolean single = address.hosts().size() == 1
-                    && !address.scheme().endsWith("+srv")
-                    && !address.parameters().containsKey("replicaSet");
-            // A connection string cannot name certificates, so the backend gets a client with the limits that it needs.
-            MongoClient client = MongoClients.create(MongoClientSettings.builder()
-                    .applyToClusterSettings(cluster -> cluster.serverSelectionTimeout(SECONDS, TimeUnit.SECONDS))
-                    .applyToSocketSettings(socket ->
-                            socket.connectTimeout(SECONDS, TimeUnit.SECONDS).readTimeout(SECONDS, TimeUnit.SECONDS))
-                    .applyToConnectionPoolSettings(
-                            pool -> pool.maxConnectionLifeTime(single ? SECONDS : 0, TimeUnit.SECONDS))
-                    .applyConnectionString(new ConnectionString(url))
+            ConnectionString parsed = new ConnectionString(url);
+            // A connection string cannot name certificates, so the backend gets a client.
+            MongoClient client = MongoClients.create(MongoDefaults.settings(parsed)
                     .applyToSslSettings(ssl -> ssl.context(context).invalidHostNameAllowed(!tls.checksHost()))
                     .build());
-            String database = address.database().isEmpty() ? "reactive_lock" : address.database();
             return OpenStore.withoutSchema(
-                    MongoLockBackend.create(client.getDatabase(database).getCollection("locks")),
+                    MongoLockBackend.create(MongoDefaults.locks(client, parsed)),
                     Mono.fromRunnable(client::close));
         }
 

@@ -40,6 +40,7 @@ import reactor.core.scheduler.Scheduler;
 @DisplayName("The classes of the published jars")
 class HouseRulesTest {
     private static final String ENGINE = "io.reactivelock.internal";
+    private static final String SHARED = "io.reactivelock.shared.internal";
     private static final String TEST_KIT = "io.reactivelock.testkit";
     private static final String TEST_SERVERS = "io.reactivelock.testservers";
 
@@ -183,7 +184,7 @@ class HouseRulesTest {
         JavaClasses spi = in("io.reactivelock.spi");
         classes()
                 .should()
-                .resideInAnyPackage("io.reactivelock", "io.reactivelock.spi", ENGINE)
+                .resideInAnyPackage("io.reactivelock", "io.reactivelock.spi", ENGINE, SHARED)
                 .check(core);
         needsOnly(core, "io.reactivelock", "io.reactivelock.spi", ENGINE, "reactor..", "org.reactivestreams..");
         needsNone(spi, ENGINE);
@@ -297,12 +298,12 @@ class HouseRulesTest {
         return describe("not named " + pattern, type -> !type.getName().matches(pattern));
     }
 
-    /** Always allows Java and JSpecify. */
+    /** Always allows Java, JSpecify and the shared checks and texts. */
     private static void needsOnly(JavaClasses classes, String... packages) {
         classes()
                 .should()
                 .onlyDependOnClassesThat(
-                        resideInAnyPackage("java..", "org.jspecify..").or(resideInAnyPackage(packages)))
+                        resideInAnyPackage("java..", "org.jspecify..", SHARED).or(resideInAnyPackage(packages)))
                 .check(classes);
     }
 

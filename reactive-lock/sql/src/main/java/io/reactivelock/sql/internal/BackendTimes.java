@@ -1,5 +1,6 @@
 package io.reactivelock.sql.internal;
 
+import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
 
 /**
@@ -15,8 +16,8 @@ public record BackendTimes(Duration claimTime, Duration replyTimeout) {
     private static final int ASKS_WITHIN_CLAIM = 8;
 
     public BackendTimes {
-        require("claim time", claimTime, Duration.ofMillis(10), Duration.ofMinutes(1));
-        require("reply timeout", replyTimeout, Duration.ofMillis(1), Duration.ofDays(1));
+        Checks.inRange("claim time", claimTime, Duration.ofMillis(10), Duration.ofMinutes(1));
+        Checks.inRange("reply timeout", replyTimeout, Duration.ofMillis(1), Duration.ofDays(1));
     }
 
     public BackendTimes withClaimTime(Duration value) {
@@ -39,17 +40,10 @@ public record BackendTimes(Duration claimTime, Duration replyTimeout) {
 
     /** Checks the time for which a lock name must have been unused before its row is deleted. */
     public static Duration requireUnused(Duration unused) {
-        return require("unused", unused, Duration.ofMinutes(1), Duration.ofDays(36_500));
+        return Checks.inRange("unused", unused, Duration.ofMinutes(1), Duration.ofDays(36_500));
     }
 
     private static Duration shorter(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? one : other;
-    }
-
-    private static Duration require(String what, Duration value, Duration min, Duration max) {
-        if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
-            throw new IllegalArgumentException(what + " must be from " + min + " to " + max + ", but was " + value);
-        }
-        return value;
     }
 }

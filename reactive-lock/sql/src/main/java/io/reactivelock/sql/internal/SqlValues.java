@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Statement;
+import io.reactivelock.shared.internal.Texts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -16,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Conversions of parameters, columns and scripts that do not depend on the database. */
 public final class SqlValues {
-    private static final int LONGEST_QUOTE = 200;
-
     private SqlValues() {}
 
     /** Creates a statement, and binds its placeholders in order. */
@@ -56,7 +55,7 @@ public final class SqlValues {
     /** Returns the beginning of a driver's message, for the backend's own message. */
     public static String quote(Throwable error) {
         String said = Objects.toString(error.getMessage(), error.toString()).replace("/<unresolved>", "");
-        return said.length() <= LONGEST_QUOTE ? said : said.substring(0, LONGEST_QUOTE) + "...";
+        return Texts.shortened(said);
     }
 
     /** Appends a byte that no text in UTF-8 has, so the result sorts after all names of the prefix. */

@@ -4,6 +4,7 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.idempotency.internal.Response;
+import io.reactivelock.shared.internal.Checks;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import java.util.ArrayList;
@@ -41,9 +42,7 @@ public final class IdempotentResponse {
      * @return a new response
      */
     public static IdempotentResponse of(int status) {
-        if (status < 200 || status > 599) {
-            throw new IllegalArgumentException("status must be from 200 to 599, but was " + status);
-        }
+        Checks.inRange("status", status, 200, 599);
         return new IdempotentResponse(new Response(status, List.of(), new byte[0]));
     }
 

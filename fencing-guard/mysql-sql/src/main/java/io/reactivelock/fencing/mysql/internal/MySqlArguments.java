@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Objects;
@@ -29,10 +30,7 @@ public final class MySqlArguments {
             throw new IllegalArgumentException(
                     what + " must have 1 to " + MAX_LENGTH + " characters, but had " + name.length());
         }
-        if (name.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
-            // the drivers would send a question mark, so two names would be one
-            throw new IllegalArgumentException(what + " must be valid Unicode, but had an unpaired surrogate");
-        }
+        Checks.validUnicode(what, name);
     }
 
     /** Returns a text as a parameter for {@code UNHEX(?)}. */

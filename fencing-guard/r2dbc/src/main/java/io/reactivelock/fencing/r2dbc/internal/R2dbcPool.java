@@ -12,8 +12,8 @@ import io.reactivelock.fencing.mysql.internal.MySqlErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.MySqlDrivers;
 import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.ProductNames;
 import io.reactivelock.sql.internal.ReplyTimeouts;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +43,7 @@ public final class R2dbcPool implements SqlPool<Connection> {
     /** Tells whether the factory's metadata, which pools and proxies pass on, names MySQL or MariaDB. */
     public static boolean isMySql(ConnectionFactory factory) {
         try {
-            String name = factory.getMetadata().getName().toLowerCase(Locale.ROOT);
-            return name.contains("mysql") || name.contains("mariadb");
+            return ProductNames.isMySql(factory.getMetadata().getName());
         } catch (RuntimeException noMetadata) { // a routing factory without a default target has none
             return false;
         }

@@ -1,0 +1,56 @@
+package io.reactivelock.sql.internal;
+
+import io.reactivelock.Holder;
+import io.reactivelock.spi.Consistency;
+import io.reactivelock.spi.LeaseTimes;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.WaitQueue;
+import java.time.Duration;
+import java.util.Optional;
+import reactor.core.publisher.Mono;
+
+/** The permits of a lock backend for SQL. They share its connections, its guarantees and its clean-up. */
+public abstract class SqlPermits implements LockBackend, WaitQueue {
+    private final LockBackend locks;
+
+    protected SqlPermits(LockBackend locks) {
+        this.locks = locks;
+    }
+
+    @Override
+    public final Mono<Void> leave(String name, Holder holder) {
+        return release(name, holder).then();
+    }
+
+    @Override
+    public final Optional<WaitQueue> waitQueue() {
+        return Optional.of(this);
+    }
+
+    /** A prefix selects only exclusive locks. */
+    @Override
+    public final Mono<Boolean> forgetUnused(String prefix, Duration unused) {
+        return prefix.isEmpty() ? locks.forgetUnused(prefix, unused) : Mono.just(false);
+    }
+
+    @Override
+    public final Consistency consistency() {
+        return locks.consistency();
+    }
+
+    @Override
+    public final LeaseTimes leaseTimes() {
+        return locks.leaseTimes();
+    }
+
+    @Override
+    public final Mono<Void> ping() {
+        return locks.ping();
+    }
+
+    /** Does nothing, because the lock backend owns the connections. */
+    @Override
+    public final Mono<Void> close() {
+        return Mono.empty();
+    }
+}
