@@ -19,6 +19,7 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-core</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- pins the tested Reactor and Netty versions: Maven could otherwise pick a driver's older ones -->
     <dependency>
@@ -91,17 +92,20 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-core</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

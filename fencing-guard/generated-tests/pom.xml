@@ -41,16 +41,19 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>vertx-adapter-pg-guard</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-jdbc</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -66,11 +69,13 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -107,6 +112,7 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-kotlin</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -19,6 +19,7 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-core</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -16,6 +16,7 @@
   <modules>
     <module>summary</module>
     <module>releases</module>
+    <module>published</module>
     <module>modules</module>
     <module>pages</module>
     <module>upgrades</module>
@@ -37,11 +38,6 @@
 
   <dependencyManagement>
     <dependencies>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>integration-tests-releases</artifactId>
-        <version>${project.version}</version>
-      </dependency>
       <!-- the R2DBC driver and the Vert.x client ask for different versions -->
       <dependency>
         <groupId>com.ongres.scram</groupId>

@@ -19,15 +19,18 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-sql</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- Spring Boot replaces the DataSource when it finds an R2DBC driver. -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-postgresql</artifactId>
+      <version>${project.version}</version>
       <exclusions>
         <exclusion>
           <groupId>org.postgresql</groupId>
@@ -46,6 +49,7 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-mysql</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.r2dbc</groupId>
@@ -90,11 +94,13 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -55,14 +55,17 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-core</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-blocking</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- declared here, or the older Reactor of Spring Integration would win in an application -->
     <dependency>
@@ -78,21 +81,25 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-postgresql</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

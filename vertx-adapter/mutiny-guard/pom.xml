@@ -22,11 +22,13 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-mutiny</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- the driver, without its Vert.x 5: the application brings the client of its own pool -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>vertx-adapter-pg-guard</artifactId>
+      <version>${project.version}</version>
       <exclusions>
         <exclusion>
           <groupId>io.vertx</groupId>
@@ -68,11 +70,13 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

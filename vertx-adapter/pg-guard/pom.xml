@@ -19,18 +19,22 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>vertx-adapter</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-postgresql</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-mysql-sql</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-protocol</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -56,12 +60,14 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -72,22 +78,26 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>vertx-adapter</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -19,6 +19,7 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- pins the tested versions; otherwise an application could get older versions through a driver -->
     <dependency>
@@ -90,6 +91,7 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-operate</artifactId>
+      <version>${project.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
@@ -100,21 +102,25 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-redis</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

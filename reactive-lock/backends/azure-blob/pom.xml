@@ -20,6 +20,7 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- pins the tested Netty version: Maven could otherwise pick a driver's older one -->
     <dependency>
@@ -88,11 +89,13 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -19,31 +19,38 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-spring-boot-autoconfigure</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-jdbc</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-jdbc</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-blocking</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-recipes</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-operate</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- Actuator brings Micrometer, and turns the meters on. -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-micrometer</artifactId>
+      <version>${project.version}</version>
       <exclusions>
         <exclusion>
           <groupId>io.micrometer</groupId>
@@ -55,6 +62,7 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-shedlock</artifactId>
+      <version>${project.version}</version>
       <exclusions>
         <exclusion>
           <groupId>net.javacrumbs.shedlock</groupId>

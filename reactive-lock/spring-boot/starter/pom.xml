@@ -24,27 +24,33 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-spring-boot-autoconfigure</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-redis</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-idempotency</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-operate</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- inactive without a registry; included so that metrics need no extra dependency -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-micrometer</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- provides the Redis address from spring.data.redis, Testcontainers and Docker Compose -->
     <dependency>

@@ -127,13 +127,14 @@ class PomsTest {
     }
 
     @Test
-    void bomListsExactlyThePublishedArtifacts() {
+    void bomAndTestsListExactlyThePublishedArtifacts() {
         Set<String> published = modules.values().stream()
                 .filter(module -> module.isPublished() && module.packaging().equals("jar"))
                 .map(Module::artifact)
                 .collect(Collectors.toSet());
 
         assertThat(module("reactive-lock-bom").manages()).isEqualTo(published);
+        assertThat(module("integration-tests-published").needs()).isEqualTo(published);
     }
 
     @Test
