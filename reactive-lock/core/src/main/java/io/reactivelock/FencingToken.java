@@ -65,9 +65,8 @@ public record FencingToken(
      */
     public void requireFor(String resource) {
         if (lock != null && !lock.equals(resource)) {
-            throw new IllegalArgumentException(
-                    "the token belongs to lock '" + lock + "', not to resource " + Texts.quoted(resource)
-                            + "; call forAnyResource() if this lock protects the resource");
+            throw new IllegalArgumentException("the token belongs to lock '" + lock + "', not to resource "
+                    + Texts.quoted(resource) + "; call forAnyResource() if this lock protects the resource");
         }
     }
 

@@ -105,8 +105,9 @@ final class Arguments {
                     ? Duration.ofMillis(Long.parseLong(time.group(1)) * MILLIS.getOrDefault(time.group(2), 0L))
                     : Duration.ZERO;
             if (value.isZero() || value.compareTo(LONGEST) > 0) {
-                throw CommandFailure.usage(option.name() + " must be a time from 1ms to 365d, such as 500ms, 15s, 2m or 1h,"
-                        + " but was '" + text + "'");
+                throw CommandFailure.usage(
+                        option.name() + " must be a time from 1ms to 365d, such as 500ms, 15s, 2m or 1h," + " but was '"
+                                + text + "'");
             }
             return value;
         });

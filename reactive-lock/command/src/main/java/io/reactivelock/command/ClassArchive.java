@@ -46,7 +46,8 @@ final class ClassArchive {
 
     /** The classes of {@code --help} would make a useless archive. */
     private static boolean hasUsedStore(Path list) throws IOException {
-        return Files.exists(list) && Files.readString(list, ISO_8859_1).contains("io/reactivelock/command/store/OpenStore");
+        return Files.exists(list)
+                && Files.readString(list, ISO_8859_1).contains("io/reactivelock/command/store/OpenStore");
     }
 
     private static void build(Path list, Path archive) throws IOException {

@@ -118,8 +118,7 @@ final class LockText {
 
     private Optional<ClientInfo> client(Holder holder) {
         return clients.computeIfAbsent(
-                holder.client(),
-                id -> operations.client(holder).blockOptional());
+                holder.client(), id -> operations.client(holder).blockOptional());
     }
 
     private static @Nullable Long millis(@Nullable Duration time) {

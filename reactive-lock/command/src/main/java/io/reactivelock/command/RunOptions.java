@@ -108,7 +108,8 @@ record RunOptions(
             throw CommandFailure.usage("--lease must be at least 2s, but was " + TimeText.of(lease));
         }
         if (keep.isPresent() && keep.get().compareTo(lease) > 0) {
-            throw CommandFailure.usage("--keep must be at most --lease (" + TimeText.of(lease) + "), but was " + TimeText.of(keep.get()));
+            throw CommandFailure.usage(
+                    "--keep must be at most --lease (" + TimeText.of(lease) + "), but was " + TimeText.of(keep.get()));
         }
         LockRequest leased = request.leaseTime(lease);
         return keep.map(leased::holdAtLeast).orElse(leased);
@@ -118,8 +119,8 @@ record RunOptions(
         Duration third = lease.dividedBy(3);
         Duration grace = arguments.duration(GRACE).orElse(third.compareTo(DEFAULT_GRACE) < 0 ? third : DEFAULT_GRACE);
         if (grace.compareTo(lease.dividedBy(2)) > 0) {
-            throw CommandFailure.usage(
-                    "--grace must be at most half of --lease (" + TimeText.of(lease) + "), but was " + TimeText.of(grace));
+            throw CommandFailure.usage("--grace must be at most half of --lease (" + TimeText.of(lease) + "), but was "
+                    + TimeText.of(grace));
         }
         return grace;
     }
@@ -134,14 +135,16 @@ record RunOptions(
             throw CommandFailure.usage("--permits must be N/LIMIT, such as 1/4, but was '" + text.get() + "'");
         }
         if (arguments.text(Stores.FENCE).filter(url -> !url.isEmpty()).isPresent()) {
-            throw CommandFailure.usage("--permits and --fence exclude each other: a fence would reject the other holders");
+            throw CommandFailure.usage(
+                    "--permits and --fence exclude each other: a fence would reject the other holders");
         }
         return request.permits(Integer.parseInt(share.group(1)), Integer.parseInt(share.group(2)));
     }
 
     private static Program program(List<String> words) {
         if (words.isEmpty() || words.get(0).isEmpty() || words.get(0).startsWith("-")) {
-            throw CommandFailure.usage("a program must follow the lock name; the options of rlock come before the name");
+            throw CommandFailure.usage(
+                    "a program must follow the lock name; the options of rlock come before the name");
         }
         return new Program(List.copyOf(words));
     }

@@ -70,7 +70,8 @@ final class ServeCommand implements Command {
     private static InetSocketAddress address(String text) {
         Matcher parts = HOST_AND_PORT.matcher(text);
         if (!parts.matches()) {
-            throw CommandFailure.usage("--listen must be HOST:PORT, such as " + DEFAULT_ADDRESS + ", but was '" + text + "'");
+            throw CommandFailure.usage(
+                    "--listen must be HOST:PORT, such as " + DEFAULT_ADDRESS + ", but was '" + text + "'");
         }
         return new InetSocketAddress(parts.group(1), Integer.parseInt(parts.group(2)));
     }

@@ -158,7 +158,8 @@ class FlockTest {
             a variable such as `a.b` ~ env a.b=1 $L printenv a.b >/dev/null ~ 0   ~ 1
             """)
     @DisplayName("differ as the manual's table says")
-    void differsFromFlockOnlyAsDocumented(String row, String command, String underFlock, String underRlock) throws IOException {
+    void differsFromFlockOnlyAsDocumented(String row, String command, String underFlock, String underRlock)
+            throws IOException {
         String script = "{ " + command + "; } 2>/dev/null; printf $?";
         String job = "trap 'exit 5' TERM; kill $PPID; while [ ! -s out ]; do sleep 0.1; done";
         Assumptions.assumeTrue(

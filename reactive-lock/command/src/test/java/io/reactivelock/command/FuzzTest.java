@@ -134,7 +134,8 @@ class FuzzTest {
             for (String start : List.of("redis://h", "postgres://u@h/d?options=-ca=b", "x")) {
                 String url = start + piece.repeat((Address.MAX_LENGTH - 40) / piece.length());
                 assertThat(catchThrowable(() -> SqlDriver.options(Address.parse(url, "--store"))))
-                        .matches(e -> e == null || e instanceof CommandFailure || e instanceof IllegalArgumentException);
+                        .matches(
+                                e -> e == null || e instanceof CommandFailure || e instanceof IllegalArgumentException);
                 assertThatThrownBy(() -> Address.parse(url + url, "--store")).hasMessageContaining("at most 8192");
             }
         }

@@ -73,7 +73,9 @@ class ShopTest {
         shop.sellInSequence(3);
 
         servers.jdbc()
-                .update("UPDATE item SET stock = stock + 1 WHERE id = ?", items.ids().get(0));
+                .update(
+                        "UPDATE item SET stock = stock + 1 WHERE id = ?",
+                        items.ids().get(0));
 
         assertThatThrownBy(shop::close)
                 .isInstanceOf(BenchmarkException.class)

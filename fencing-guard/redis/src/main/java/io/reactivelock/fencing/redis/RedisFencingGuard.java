@@ -234,7 +234,8 @@ public final class RedisFencingGuard extends RecordFencingGuard {
                         e -> hasCode(e, "CROSSSLOT") || hasCode(e, "ERR CROSSSLOT"),
                         e -> new FencingGuardException(
                                 Kind.PERMANENT,
-                                "in a Cluster, a key with '}' needs a hash tag such as {name}, unlike " + Texts.quoted(key),
+                                "in a Cluster, a key with '}' needs a hash tag such as {name}, unlike "
+                                        + Texts.quoted(key),
                                 e));
     }
 

@@ -65,7 +65,8 @@ public final class Inbox {
     /** Ends the command if a signal has arrived. Call it only while no program runs. */
     public void failOnSignal() {
         Optional.ofNullable(signals.poll()).ifPresent(signal -> {
-            throw new CommandFailure(ExitCode.SIGNAL + signal.number(), "ended by SIG" + signal.name() + " while waiting");
+            throw new CommandFailure(
+                    ExitCode.SIGNAL + signal.number(), "ended by SIG" + signal.name() + " while waiting");
         });
     }
 

@@ -53,11 +53,12 @@ final class NativeSpawn {
         }
         ProcessHandle handle = ProcessHandle.of(pid.getValue()).orElseThrow();
         try {
-            return new ChildProcess(handle, CompletableFuture.supplyAsync(() -> await(waitpid, pid.getValue()), task -> {
-                Thread reaper = new Thread(task, "rlock-reaper");
-                reaper.setDaemon(true);
-                reaper.start();
-            }));
+            return new ChildProcess(
+                    handle, CompletableFuture.supplyAsync(() -> await(waitpid, pid.getValue()), task -> {
+                        Thread reaper = new Thread(task, "rlock-reaper");
+                        reaper.setDaemon(true);
+                        reaper.start();
+                    }));
         } catch (OutOfMemoryError noThread) {
             handle.destroyForcibly();
             throw noThread;

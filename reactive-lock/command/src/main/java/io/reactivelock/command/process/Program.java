@@ -32,7 +32,8 @@ public record Program(List<String> words) {
      *
      * @param session the words that put the program into its session
      */
-    public ChildProcess startStopped(List<String> session, Lease lease, String id, Terminal terminal) throws IOException {
+    public ChildProcess startStopped(List<String> session, Lease lease, String id, Terminal terminal)
+            throws IOException {
         List<String> command = new ArrayList<>(session);
         command.addAll(List.of(Posix.SHELL, "-c", GATE, "rlock"));
         command.add("LOCK_NAME=" + lease.name());

@@ -46,8 +46,8 @@ final class SignalWitness implements AutoCloseable {
         if (cat.isAlive()) {
             return false;
         }
-        boolean saw =
-                cat.exitValue() == ExitCode.SIGNAL + signal.number() && System.nanoTime() - death.join() < RECENT.toNanos();
+        boolean saw = cat.exitValue() == ExitCode.SIGNAL + signal.number()
+                && System.nanoTime() - death.join() < RECENT.toNanos();
         cat = start();
         death = cat.onExit().thenApply(ended -> System.nanoTime());
         awaitEcho();

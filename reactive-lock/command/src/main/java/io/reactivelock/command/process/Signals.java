@@ -46,17 +46,19 @@ public final class Signals {
      * @return restores the previous handler
      */
     public static Runnable handle(String name, IntConsumer handler) {
-        return replace(name, (handlerType, number) -> Proxy.newProxyInstance(
-                Signals.class.getClassLoader(), new Class<?>[] {handlerType}, (self, method, arguments) -> {
-                    if (method.getDeclaringClass() == Object.class) {
-                        return method.invoke(handler, arguments);
-                    }
-                    if (number == INT) {
-                        interrupted = true;
-                    }
-                    handler.accept(number);
-                    return null;
-                }));
+        return replace(
+                name,
+                (handlerType, number) -> Proxy.newProxyInstance(
+                        Signals.class.getClassLoader(), new Class<?>[] {handlerType}, (self, method, arguments) -> {
+                            if (method.getDeclaringClass() == Object.class) {
+                                return method.invoke(handler, arguments);
+                            }
+                            if (number == INT) {
+                                interrupted = true;
+                            }
+                            handler.accept(number);
+                            return null;
+                        }));
     }
 
     @FunctionalInterface

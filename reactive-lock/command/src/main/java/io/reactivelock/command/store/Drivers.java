@@ -51,8 +51,9 @@ public final class Drivers {
 
     public static OpenStore<FencingGuard> guard(Address address) {
         if (!address.kind().isRedis() && !address.kind().isSql()) {
-            throw CommandFailure.usage("the fence must be postgresql://, mysql://, mariadb://, redis://, redis-sentinel://"
-                    + " or redis-cluster://, but was " + address.scheme() + "://");
+            throw CommandFailure.usage(
+                    "the fence must be postgresql://, mysql://, mariadb://, redis://, redis-sentinel://"
+                            + " or redis-cluster://, but was " + address.scheme() + "://");
         }
         return address.kind().isRedis() ? RedisDriver.guard(address) : SqlDriver.guard(address);
     }
@@ -170,8 +171,7 @@ public final class Drivers {
                     .applyToSslSettings(ssl -> ssl.context(context).invalidHostNameAllowed(!tls.checksHost()))
                     .build());
             return OpenStore.withoutSchema(
-                    MongoLockBackend.create(MongoDefaults.locks(client, parsed)),
-                    Mono.fromRunnable(client::close));
+                    MongoLockBackend.create(MongoDefaults.locks(client, parsed)), Mono.fromRunnable(client::close));
         }
 
         private static String encode(String text) {

@@ -17,7 +17,8 @@ import reactor.util.retry.Retry;
  *
  * @param silence makes the failure from a message and the last attempt's failure
  */
-public record FirstReplyWait(String server, Duration time, BiFunction<String, @Nullable Throwable, RuntimeException> silence) {
+public record FirstReplyWait(
+        String server, Duration time, BiFunction<String, @Nullable Throwable, RuntimeException> silence) {
     public static final FirstReplyWait FOR_STORE = new FirstReplyWait(
             "store",
             Duration.ofSeconds(30),

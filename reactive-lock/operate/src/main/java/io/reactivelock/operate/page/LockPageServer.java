@@ -179,7 +179,8 @@ public final class LockPageServer implements AutoCloseable {
 
     private void handle(HttpExchange http) throws IOException {
         PageReply reply;
-        try (WorkerSubscriber<PageReply> replies = WorkerSubscriber.of(reply(http).flux())) {
+        try (WorkerSubscriber<PageReply> replies =
+                WorkerSubscriber.of(reply(http).flux())) {
             reply = replies.next().orElseThrow();
         }
         if (!reply.isStream()) {
@@ -205,7 +206,8 @@ public final class LockPageServer implements AutoCloseable {
         http.sendResponseHeaders(reply.status(), reply.isStream() ? CHUNKED : body.length);
         OutputStream out = http.getResponseBody();
         out.write(body);
-        try (WorkerSubscriber<String> events = WorkerSubscriber.of(reply.stream().take(EVENTS_PER_STREAM))) {
+        try (WorkerSubscriber<String> events =
+                WorkerSubscriber.of(reply.stream().take(EVENTS_PER_STREAM))) {
             for (Optional<String> event = events.next(); event.isPresent(); event = events.next()) {
                 out.write(event.get().getBytes(StandardCharsets.UTF_8));
                 out.flush();

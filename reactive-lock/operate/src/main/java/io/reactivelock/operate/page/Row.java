@@ -15,7 +15,11 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A lock as the browser gets it: a bounded number of its holds and waiters, and their clients in words. */
-record Row(LockSnapshot seen, List<ListedHold> holds, List<ListedWaiter> waiters, Map<Long, Optional<ClientInfo>> clients) {
+record Row(
+        LockSnapshot seen,
+        List<ListedHold> holds,
+        List<ListedWaiter> waiters,
+        Map<Long, Optional<ClientInfo>> clients) {
     private static final int DETAILED_HOLDS = 50;
 
     /** Returns the row of a table, with the oldest hold and the first waiter. */
