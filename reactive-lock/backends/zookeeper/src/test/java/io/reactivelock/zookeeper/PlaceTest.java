@@ -12,9 +12,8 @@ import reactor.core.publisher.Sinks;
 
 class PlaceTest {
     @Test
-    @DisplayName(
-            "A1: who gives up looks for the node only once the last request to create it has ended, answered or not")
-    void looksAfterItHasEntered() {
+    @DisplayName("A1: a leaving waiter searches for its node only after its create has ended, even without a reply")
+    void searchesForItsNodeOnlyAfterTheCreateHasEnded() {
         AtomicBoolean looked = new AtomicBoolean();
         Place place = new Place(command("a", holder()), own -> Mono.fromSupplier(() -> looked.getAndSet(true)));
         Sinks.One<LockQueue> answer = Sinks.one();

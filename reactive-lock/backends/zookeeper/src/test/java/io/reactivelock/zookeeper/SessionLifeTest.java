@@ -10,8 +10,8 @@ class SessionLifeTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
     @Test
-    @DisplayName("H3: a session is kept from the newest request on of which the leader knows for certain")
-    void countsFromWhatTheLeaderKnows() {
+    @DisplayName("H3: the session timeout counts from the newest request that has certainly reached the leader")
+    void countsFromTheNewestRequestKnownToTheLeader() {
         SessionLife life = new SessionLife();
         long begin = life.now();
         life.begins(begin);
@@ -23,13 +23,13 @@ class SessionLifeTest {
         // with two ticks of 20 s, the last ping of the leader may be 10 s old
         assertThat(life.keptUntil(begin + seconds(9), TIMEOUT)).isEqualTo(begin + seconds(40));
         assertThat(life.keptUntil(begin + seconds(13), TIMEOUT)).isEqualTo(begin + seconds(43));
-        // a client that stood still has no newer one
+        // a paused client has sent no newer heartbeat
         assertThat(life.keptUntil(begin + seconds(47), TIMEOUT)).isEqualTo(begin + seconds(48));
     }
 
     @Test
-    @DisplayName("H3: the client never counts on more than a model of the leader keeps, from two ticks a session on")
-    void staysWithinTheLeadersTime() {
+    @DisplayName("H3: the computed expiry is never later than a simulated leader's, for any tick and heartbeat")
+    void neverExceedsTheExpiryOfASimulatedLeader() {
         for (int pingInterval = 1; pingInterval <= 10; pingInterval++) {
             for (int beatInterval = 1; beatInterval <= 15; beatInterval++) {
                 for (int phase = 0; phase < pingInterval; phase++) {

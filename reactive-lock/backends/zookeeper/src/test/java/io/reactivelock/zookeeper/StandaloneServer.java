@@ -8,7 +8,7 @@ import org.apache.zookeeper.server.DataNode;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
-/** A server whose nodes a test can inspect and change directly, and which deletes no containers by itself. */
+/** A server that lets a test inspect and change nodes directly. It never deletes empty containers. */
 final class StandaloneServer {
     static final String HOST = "127.0.0.1";
 

@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import javax.net.ssl.SSLContext;
 
-/** Speaks TLS on one side, and passes on what was said to a server that does not. */
+/** A proxy that accepts TLS connections and forwards their bytes to a plain server. */
 final class TlsEnd implements AutoCloseable {
     private final ServerSocket listener;
     private final String host;

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What cannot work is told in time, and leaves no session, watch, node or thread: they are counted after each. */
-@DisplayName("G7: bad input leaves nothing")
+/** Each test expects an error, and then checks that no session, watch, node or thread is left. */
+@DisplayName("G7: bad input leaks no resource")
 @Isolated("it counts the threads of the JVM")
 class ZooKeeperBadInputTest {
     private static final Set<String> COUNTED =
@@ -47,34 +47,34 @@ class ZooKeeperBadInputTest {
         server.close();
     }
 
-    /** What the server keeps, and the threads of clients. */
-    private static Map<String, Long> left() {
-        Map<String, Long> left = server.ask(0, "mntr")
+    /** Counts the server's sessions, watches and nodes, and the threads of clients. */
+    private static Map<String, Long> resourceCounts() {
+        Map<String, Long> counts = server.ask(0, "mntr")
                 .lines()
                 .map(line -> line.split("\\s", -1))
                 .filter(line -> COUNTED.contains(line[0]))
                 .collect(Collectors.toMap(line -> line[0], line -> Long.parseLong(line[1])));
-        left.put(
+        counts.put(
                 "threads",
                 Thread.getAllStackTraces().keySet().stream()
                         .filter(thread -> thread.getName().contains("-SendThread(")
                                 || thread.getName().endsWith("-EventThread")
                                 || thread.getName().startsWith("reactive-lock"))
                         .count());
-        return left;
+        return counts;
     }
 
     private static void assertRefused(
             ZooKeeperLockBackend backend, Supplier<LockRequest> request, Class<? extends Throwable> error, String why) {
-        Map<String, Long> before = left();
+        Map<String, Long> before = resourceCounts();
         LockClient client = LockClient.create(backend);
         assertThatThrownBy(() -> client.acquire(request.get()).block(PATIENCE))
                 .isInstanceOf(error)
                 .hasMessageContaining(why);
         client.close().block(PATIENCE);
         await(
-                "nothing is left, as before: " + before,
-                () -> left().entrySet().stream()
+                "the counts are back at " + before,
+                () -> resourceCounts().entrySet().stream()
                         .allMatch(now -> now.getValue() <= before.getOrDefault(now.getKey(), 0L)));
     }
 
@@ -87,22 +87,22 @@ class ZooKeeperBadInputTest {
     }
 
     @Test
-    @DisplayName("a name with a control character, a lease time that no session keeps")
-    void arguments() {
+    @DisplayName("A name with a control character and a lease time beyond the session's limit are rejected")
+    void rejectsAnInvalidNameOrLeaseTime() {
         assertRefused(backend(""), () -> LockRequest.of("a\n"), IllegalArgumentException.class, "control");
         assertRefused(
                 backend(""), () -> request().leaseTime(Duration.ofSeconds(31)), IllegalArgumentException.class, "30");
     }
 
     @Test
-    @DisplayName("a chroot that does not exist")
-    void chroot() {
+    @DisplayName("A missing chroot is reported")
+    void reportsAMissingChroot() {
         assertRefused(backend("/nowhere"), ZooKeeperBadInputTest::request, LockBackendException.class, "chroot");
     }
 
     @Test
-    @DisplayName("wrong credentials")
-    void credentials() {
+    @DisplayName("Wrong credentials are reported as a missing permission")
+    void reportsWrongCredentials() {
         ZooKeeperFixture.call(() -> {
             fixture.admin.addAuthInfo("digest", "shop:secret".getBytes(UTF_8));
             return fixture.admin.create(
@@ -120,8 +120,8 @@ class ZooKeeperBadInputTest {
     }
 
     @Test
-    @DisplayName("no server")
-    void unreachable() {
+    @DisplayName("An unreachable server is reported")
+    void reportsAnUnreachableServer() {
         assertRefused(
                 ZooKeeperLockBackend.create("127.0.0.1:1"), ZooKeeperBadInputTest::request, LockException.class, "'a'");
     }

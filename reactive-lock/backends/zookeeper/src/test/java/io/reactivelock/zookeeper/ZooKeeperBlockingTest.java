@@ -20,12 +20,12 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** G1: from the first call on, no thread that must not block is blocked. */
+/** Runs the backend under BlockHound, from its first call on. (G1) */
 @Tag("nightly")
 class ZooKeeperBlockingTest implements BlockingCanary {
     @Test
-    @DisplayName("G1: nothing blocks, from opening a session to closing it")
-    void nothingBlocks() {
+    @DisplayName("G1: no call blocks, from opening a session to closing it")
+    void neverBlocksFromOpeningToClosing() {
         try (ZooKeeperEnsemble server = ZooKeeperEnsemble.start(1)) {
             // with the default session, a slow reply shortens a lease of 30 s
             ZooKeeperLockBackend backend =

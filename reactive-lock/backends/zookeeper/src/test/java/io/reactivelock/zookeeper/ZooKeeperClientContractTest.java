@@ -9,13 +9,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The whole client on ZooKeeper. */
+/** Runs the contracts of the lock client on ZooKeeper. */
 @Execution(ExecutionMode.CONCURRENT)
 class ZooKeeperClientContractTest implements LockCancellationContract, LockQueueContract {
     @RegisterExtension
     static final ZooKeeperExtension ZOOKEEPER = new ZooKeeperExtension();
 
-    /** A session is opened, and closed, in each test. */
+    /** Leaves time for the session that each test opens and closes. */
     @Override
     public Duration leaseTime() {
         return Duration.ofSeconds(4);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Containers whose counter has ended, and containers that no lock uses. */
+/** Tests containers after their last sequence number, and the deletion of unused containers. */
 class ZooKeeperContainerTest {
     private static StandaloneServer standalone;
 
@@ -82,7 +82,7 @@ class ZooKeeperContainerTest {
 
     @Test
     @DisplayName("A1: concurrent requests after the last sequence number are not granted a held lock")
-    void excludesConcurrentRequests() {
+    void queuesConcurrentRequestsAfterTheLastNumber() {
         setCounter(Integer.MAX_VALUE);
         assertThat(get(backend.tryAcquire(request(name)))).isInstanceOf(Granted.class);
 
@@ -96,7 +96,7 @@ class ZooKeeperContainerTest {
     @Test
     @DisplayName(
             "A2: a holder's node names differ after the last number, and sort before the nodes of released clients")
-    void repeatsNoName() throws Exception {
+    void repeatsNoNodeNameAfterTheLastNumber() throws Exception {
         setCounter(Integer.MAX_VALUE);
         AcquireCommand again = request(name);
         String lost = LockQueue.container(name) + "/" + LockNode.prefix(again.holder()) + Integer.MAX_VALUE;
@@ -119,7 +119,7 @@ class ZooKeeperContainerTest {
 
     @Test
     @DisplayName("O3: after the last number, a node that is revoked during a read of the queue keeps the first place")
-    void ranksAStandInFirst() throws Exception {
+    void ranksAStandInFirstAfterTheLastNumber() throws Exception {
         setCounter(Integer.MAX_VALUE);
         get(backend.tryAcquire(request(name)));
         get(backend.enqueue(request(name), PATIENCE));
@@ -141,7 +141,7 @@ class ZooKeeperContainerTest {
 
     @Test
     @DisplayName("G7: many new names leave a bounded number of containers, and a container in use stays")
-    void deletesOlderContainers() {
+    void deletesOlderContainersUnlessInUse() {
         get(useOnce(name));
         get(backend.tryAcquire(request(name)));
         int names = CreatedContainers.KEPT + 20;

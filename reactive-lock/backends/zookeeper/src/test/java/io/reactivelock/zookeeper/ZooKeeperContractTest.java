@@ -43,7 +43,7 @@ class ZooKeeperContractTest
     @RegisterExtension
     static final ZooKeeperExtension ZOOKEEPER = new ZooKeeperExtension();
 
-    /** Keeps leases of two minutes. */
+    /** Allows leases of up to three minutes. */
     private static final Duration SESSION = Duration.ofMinutes(4);
 
     private static ZooKeeperFixture fixture;
@@ -78,7 +78,7 @@ class ZooKeeperContractTest
         return Duration.ofSeconds(2);
     }
 
-    /** Half of what the session allows; the lock stays for as long as the session does. */
+    /** Outlasts a test, and stays well below the session's limit. */
     @Override
     public Duration longLeaseTime() {
         return Duration.ofMinutes(1);
@@ -121,7 +121,7 @@ class ZooKeeperContractTest
         fixture.removeNodes(name);
     }
 
-    /** A node with data, and one in which there is something else. */
+    /** Returns a container with foreign data, and a container with a foreign child. */
     @Override
     public List<ForeignEntry> foreignEntries(String lockName) {
         String path = LockQueue.container(lockName);
@@ -130,7 +130,7 @@ class ZooKeeperContractTest
 
     @Test
     @DisplayName("G11: under onErrorContinue, a malformed note is an error, not an absent note")
-    void malformedNoteUnderOnErrorContinue() {
+    void reportsAMalformedNoteUnderOnErrorContinue() {
         String name = LockBackendContract.newName();
         LockNotes notes = backend().notes().orElseThrow();
         time().await(notes.write(name, 1, "text", SESSION));

@@ -44,7 +44,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Stand-ins, the tokens of moved nodes, and the limits of a listing. */
+/** Tests stand-ins, the tokens of moved nodes, and the limits of a listing. */
 class ZooKeeperDirectoryTest {
     /** The longest session of the server. */
     private static final Duration SESSION = Duration.ofMinutes(20);
@@ -76,7 +76,7 @@ class ZooKeeperDirectoryTest {
 
     @Test
     @DisplayName("O3: a revoked holder hears of its loss, and the next waiter gets no hand-off")
-    void tellsOnlyTheHolder() {
+    void revocationSignalsALossButNoHandOff() {
         Holder waiter = holder();
         List<WaitSignal> signals = new CopyOnWriteArrayList<>();
         Disposable listening = client.signals().subscribe(signals::add);
@@ -96,7 +96,7 @@ class ZooKeeperDirectoryTest {
 
     @Test
     @DisplayName("O3: a stand-in and the remaining time cover a lease that is longer than the operator's own session")
-    void coversEveryLease() {
+    void standInOutlastsTheLongestLease() {
         get(client.tryAcquire(command(holder, 0)));
         ZooKeeperLockBackend operator = open(ZooKeeperDirectoryTest::connect).sessionTimeout(PATIENCE);
         opened.add(operator);
@@ -134,7 +134,7 @@ class ZooKeeperDirectoryTest {
 
     @Test
     @DisplayName("O1, O3: a raised token is shown, also after a closing client has moved its node")
-    void showsARaisedToken() {
+    void showsARaisedTokenAfterItsClientHasClosed() {
         ZooKeeperLockBackend closing = open(ZooKeeperDirectoryTest::connect);
         long raised = token(get(closing.tryAcquire(command(holder, 1L << 60))));
         assertThat(hold().token()).isEqualTo(raised);
@@ -147,7 +147,7 @@ class ZooKeeperDirectoryTest {
 
     @Test
     @DisplayName("O3: a token that is raised between the operator's read and its write ends the revocation")
-    void sparesATokenThatIsRaisedMeanwhile() {
+    void refusesARevocationIfTheTokenWasRaisedMeanwhile() {
         Holder first = holder();
         get(client.tryAcquire(command(first, 0)));
         get(client.enqueue(command(holder, 1L << 60), LEASE));
@@ -170,7 +170,7 @@ class ZooKeeperDirectoryTest {
 
     @Test
     @DisplayName("O2: a pass continues on a client with an older list of names, and rejects a foreign cursor")
-    void continuesOnAnotherClient() {
+    void continuesAListingOnAnotherClient() {
         takeAll(name + "a", 101);
         LockListing older = directory.listing().orElseThrow();
         get(older.list(name, null));
@@ -187,7 +187,7 @@ class ZooKeeperDirectoryTest {
 
     @Test
     @DisplayName("O2: too many or too long names fail a pass with the remedy, and on a session without leases")
-    void failsBeyondOneReply() {
+    void failsAListingThatExceedsOneReply() {
         takeAll(name + "\u00e4".repeat(100), 40);
         List<ZooKeeper> handles = new CopyOnWriteArrayList<>();
         ZooKeeperLockBackend tooLong = withLargestReply(20_000, handles);
@@ -202,7 +202,7 @@ class ZooKeeperDirectoryTest {
 
     @Test
     @DisplayName("O1: a silent server fails a call after the backend's session timeout, not after the longest one")
-    void leavesASilentServer() throws IOException {
+    void failsOnASilentServerAfterTheSessionTimeout() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             ZooKeeperLockBackend operator = ZooKeeperLockBackend.create(
                             StandaloneServer.HOST + ":" + silent.getLocalPort())

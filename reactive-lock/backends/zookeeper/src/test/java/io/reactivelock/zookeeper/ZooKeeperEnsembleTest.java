@@ -24,13 +24,12 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** Three servers, of which one fails. */
+/** Kills members of an ensemble of three servers. */
 @Tag("nightly")
 class ZooKeeperEnsembleTest {
     @Test
-    @DisplayName(
-            "A9, D1: the death of the leader takes no lock away and grants none twice; without a quorum nothing is granted")
-    void outlivesItsLeader() {
+    @DisplayName("A9, D1: a lock keeps its one holder when the leader dies, and no lock is granted without a quorum")
+    void keepsLocksThroughAFailoverAndGrantsNoneWithoutAQuorum() {
         try (ZooKeeperEnsemble servers = ZooKeeperEnsemble.start(3)) {
             await("a leader", () -> servers.leader().isPresent());
             ZooKeeperLockBackend backend = ZooKeeperLockBackend.create(servers.connectString());

@@ -33,18 +33,18 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How ZooKeeper is set up where the locks are: chroots, permissions, and servers that tidy up. */
+/** Tests chroots, permissions, TLS, and a server that deletes empty containers. */
 class ZooKeeperEnvironmentTest {
-    private static final String TIDYING = "znode.container.checkIntervalMs";
+    private static final String CONTAINER_CHECK_INTERVAL = "znode.container.checkIntervalMs";
 
     private static ZooKeeperEnsemble server;
     private static ZooKeeperFixture fixture;
 
     @BeforeAll
     static void open() {
-        System.setProperty(TIDYING, "100");
+        System.setProperty(CONTAINER_CHECK_INTERVAL, "100");
         server = ZooKeeperEnsemble.start(1);
-        System.clearProperty(TIDYING);
+        System.clearProperty(CONTAINER_CHECK_INTERVAL);
         fixture = new ZooKeeperFixture(server);
     }
 
@@ -64,8 +64,8 @@ class ZooKeeperEnvironmentTest {
     }
 
     @Test
-    @DisplayName("Names used once leave nothing, and a token that was raised is never forgotten")
-    void leavesNothingButRaisedTokens() {
+    @DisplayName("The container of a released lock is deleted, unless it stores a raised token")
+    void keepsOnlyContainersWithARaisedToken() {
         ZooKeeperLockBackend backend = ZooKeeperLockBackend.create(server.connectString());
         Holder first = holder();
         Holder raising = holder();
@@ -83,8 +83,8 @@ class ZooKeeperEnvironmentTest {
     }
 
     @Test
-    @DisplayName("I1: notes that are over make room for new ones, whatever names they have")
-    void removesNotesThatAreOver() {
+    @DisplayName("I1: new notes delete the expired notes of other locks")
+    void deletesExpiredNotesOfOtherLocks() {
         ZooKeeperLockBackend backend = ZooKeeperLockBackend.create(server.connectString());
         LockNotes notes = backend.notes().orElseThrow();
         String container = NotePath.of("first").container();
@@ -108,8 +108,8 @@ class ZooKeeperEnvironmentTest {
     }
 
     @Test
-    @DisplayName("A chroot has locks of its own; one that does not exist is an error that says so")
-    void staysInItsChroot() {
+    @DisplayName("Each chroot has its own locks, and a missing chroot is a permanent error")
+    void separatesChrootsAndReportsAMissingChroot() {
         fixture.create("/shop", "", CreateMode.PERSISTENT);
         ZooKeeperLockBackend shop = ZooKeeperLockBackend.create(server.connectString() + "/shop");
         ZooKeeperLockBackend outside = ZooKeeperLockBackend.create(server.connectString());
@@ -123,8 +123,8 @@ class ZooKeeperEnvironmentTest {
     }
 
     @Test
-    @DisplayName("With credentials, nobody else takes a lock, or leaves a node")
-    void keepsOthersOut() {
+    @DisplayName("A client with wrong credentials gets a permanent error for a protected lock")
+    void rejectsAClientWithWrongCredentials() {
         ZooKeeperLockBackend shop = backend("shop:secret");
         ZooKeeperLockBackend wrong = backend("shop:guess");
         Holder holder = holder();
@@ -137,8 +137,8 @@ class ZooKeeperEnvironmentTest {
     }
 
     @Test
-    @DisplayName("Over TLS, with the handle that the application opens")
-    void speaksTls() throws Exception {
+    @DisplayName("A lock is acquired over TLS, with a handle from the application")
+    void acquiresALockOverTls() throws Exception {
         X509Bundle certificate = new CertificateBuilder()
                 .subject("CN=localhost")
                 .addSanDnsName("localhost")

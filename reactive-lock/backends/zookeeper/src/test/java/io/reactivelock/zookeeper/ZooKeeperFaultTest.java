@@ -31,7 +31,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.core.publisher.Mono;
 
-/** What the network does to requests, seen by a backend behind a proxy; the fixture's own connection is direct. */
+/** Disturbs the connection of a backend behind a proxy. A second backend connects directly. */
 @Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
 class ZooKeeperFaultTest implements NetworkFaultContract {
@@ -75,23 +75,22 @@ class ZooKeeperFaultTest implements NetworkFaultContract {
         return direct;
     }
 
-    /** In each part of a message: ZooKeeper's client waits for up to a second before it connects again. */
+    /** Cuts only once in each part of a message, because each reconnect takes up to a second. */
     @Override
     public int bytesBetweenCuts() {
         return 47;
     }
 
-    /** The longest that a session of the default length keeps. */
+    /** Returns the longest lease that a default session allows. */
     @Override
     public Duration longLeaseTime() {
         return LEASE;
     }
 
-    /** The servers free the lock with the session, so it is a short one. */
+    /** Uses a short session, because the servers free the lock only when the session expires. */
     @Override
     @Test
-    @DisplayName(
-            "B6, H5: a client that is cut off loses its lease in time, before the servers give the lock to another")
+    @DisplayName("B6, H5: a disconnected client loses its lease before the servers grant the lock again")
     public void losesItsLeaseInTime() {
         ZooKeeperLockBackend brief =
                 ZooKeeperLockBackend.create(proxy.host() + ":" + proxy.port()).sessionTimeout(Duration.ofSeconds(4));
@@ -99,23 +98,23 @@ class ZooKeeperFaultTest implements NetworkFaultContract {
         Lease lease = get(client.acquire(
                 LockRequest.of(name).leaseTime(Duration.ofSeconds(3)).waitTime(PATIENCE)));
         get(direct.enqueue(command(name, holder()), PATIENCE));
-        Mono<Boolean> heldAsTheOtherGotIt =
+        Mono<Boolean> validAtTheHandOff =
                 direct.signals().skip(1).next().map(turn -> lease.isValid()).cache();
-        heldAsTheOtherGotIt.subscribe();
+        validAtTheHandOff.subscribe();
 
         proxy.refuse();
         proxy.cut(Cut.RESET);
 
         assertThat(get(lease.lost()).reason()).isEqualTo(LeaseLoss.Reason.EXPIRED);
-        assertThat(get(heldAsTheOtherGotIt)).isFalse();
+        assertThat(get(validAtTheHandOff)).isFalse();
         proxy.heal();
         client.close().block(PATIENCE);
     }
 
-    /** Within an eighth of the session timeout, which is longer here than the test waits. */
+    /** Uses a session that outlasts the test, so only the shorter session of the waiters can free the lock. */
     @Override
     @Test
-    @DisplayName("F1: a waiter that is killed keeps others from a free lock for less than the session timeout")
+    @DisplayName("F1: a killed waiter delays the queue by less than the session timeout")
     public void passesOverAWaiterThatWasKilled() {
         ZooKeeperLockBackend patient =
                 ZooKeeperLockBackend.create(proxy.host() + ":" + proxy.port()).sessionTimeout(Duration.ofMinutes(4));

@@ -18,7 +18,7 @@ import org.apache.zookeeper.ZooKeeper;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** A handle of the test's own, to look at what the backend stores, and to disturb it. */
+/** A separate handle that lets a test read and change the backend's nodes. */
 final class ZooKeeperFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofSeconds(1);
@@ -34,13 +34,13 @@ final class ZooKeeperFixture implements AutoCloseable {
         try {
             admin.create(LockQueue.ROOT, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         } catch (KeeperException.NodeExistsException e) {
-            // by a backend, or another test
+            // a backend or another test has created the root
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }
     }
 
-    /** A call of ZooKeeper that blocks. */
+    /** A blocking call to ZooKeeper. */
     interface Call<T> {
         T call() throws Exception;
     }
@@ -53,7 +53,7 @@ final class ZooKeeperFixture implements AutoCloseable {
         }
     }
 
-    /** What is in the container of a lock; empty where there is none. */
+    /** Returns the names in a lock's container, or an empty list if the container is missing. */
     List<String> nodes(String lockName) {
         return nodesIn(LockQueue.container(lockName));
     }
@@ -68,7 +68,7 @@ final class ZooKeeperFixture implements AutoCloseable {
         });
     }
 
-    /** Removes all that holders have in the container of a lock. */
+    /** Deletes all nodes in a lock's container. */
     void removeNodes(String lockName) {
         nodes(lockName)
                 .forEach(name -> call(() -> {
@@ -90,7 +90,7 @@ final class ZooKeeperFixture implements AutoCloseable {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
     }
 
-    /** The token of a grant; any other answer fails the test. */
+    /** Returns the token of a grant. Any other result fails the test. */
     static long token(AttemptResult result) {
         return ((AttemptResult.Granted) result).token();
     }
@@ -99,13 +99,13 @@ final class ZooKeeperFixture implements AutoCloseable {
         return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
-    /** Waits until it is so. */
-    static void await(String what, BooleanSupplier condition) {
+    /** Waits until the condition holds. */
+    static void await(String description, BooleanSupplier condition) {
         Mono.fromSupplier(condition::getAsBoolean)
                 .subscribeOn(Schedulers.boundedElastic())
                 .filter(met -> met)
                 .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + what)))
+                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + description)))
                 .block();
     }
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.core.publisher.Mono;
 
-/** Lost replies and restarts, on a server for each test. */
+/** Tests lost replies and restarts. Each test has its own server. */
 @Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
 class ZooKeeperRecoveryTest implements LostReplyContract, RestartContract {
@@ -83,7 +83,7 @@ class ZooKeeperRecoveryTest implements LostReplyContract, RestartContract {
 
     @Test
     @DisplayName("A13: a try that meets a dead connection continues on a new one")
-    void triesOnANewConnection() {
+    void repeatsATryOnANewConnection() {
         untilAnswered(backend.ping()).block(PATIENCE);
         proxy.cutAfterRequestBytes(1, Cut.RESET);
 

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The requests that the backend saves or combines. Each test has a chroot, which replies to a multi include. */
+/** Counts the requests that the backend saves or combines. Each test has a chroot, which shows in a multi's reply. */
 class ZooKeeperRequestsTest {
     private static final String NAME = "lock";
     private static final Duration SESSION = Duration.ofMinutes(20);
@@ -94,7 +94,7 @@ class ZooKeeperRequestsTest {
 
     @Test
     @DisplayName("A client that uses a lock for the third time in a row needs two requests")
-    void skipsTheRead() {
+    void skipsTheReadFromTheThirdUseInARow() {
         assertThat(requestsOfCycle()).containsExactly("create", "children", "multi", "delete");
         assertThat(requestsOfCycle()).containsExactly("create", "children", "delete", "watch");
         assertThat(requestsOfCycle()).containsExactly("create", "delete");
@@ -103,7 +103,7 @@ class ZooKeeperRequestsTest {
 
     @Test
     @DisplayName("Clients that take turns set no watch, and send the read together with the create")
-    void readsASharedLock() {
+    void readsTheQueueWhenClientsTakeTurns() {
         for (int i = 0; i < 3; i++) {
             cycle(other, request(NAME));
             assertThat(requestsOfCycle()).containsExactly("create", "children", "delete");
@@ -162,7 +162,7 @@ class ZooKeeperRequestsTest {
 
     @Test
     @DisplayName("A1: the expected number in a new container proves nothing")
-    void noticesANewContainer() {
+    void noticesAReplacedContainer() {
         useTwice(NAME);
 
         holdInNewContainer();
@@ -172,7 +172,7 @@ class ZooKeeperRequestsTest {
 
     @Test
     @DisplayName("A1: the expected number proves nothing if the container was replaced before the watch was set")
-    void noticesANewContainerBeforeTheWatch() {
+    void noticesAContainerReplacedBeforeTheWatch() {
         cycle(backend, request(NAME));
         AcquireCommand second = request(NAME);
         get(enqueue(backend, second));
@@ -190,7 +190,7 @@ class ZooKeeperRequestsTest {
 
     @Test
     @DisplayName("A1: the expected number proves nothing if the container was replaced during a disconnect")
-    void noticesANewContainerAfterADisconnect() {
+    void noticesAContainerReplacedDuringADisconnect() {
         useTwice(NAME);
         proxy.refuse();
         proxy.cut(Cut.RESET);
@@ -261,7 +261,7 @@ class ZooKeeperRequestsTest {
 
     @Test
     @DisplayName("C2: a release that fails in a batch changes no other result")
-    void repeatsARejectedBatch() {
+    void repeatsTheWritesOfARejectedBatchAlone() {
         List<String> names = usedNames(MAX_IN_FLIGHT + 3);
         List<AcquireCommand> commands = requests(names);
         together(commands, command -> enqueue(backend, command));
@@ -274,7 +274,7 @@ class ZooKeeperRequestsTest {
 
     @Test
     @DisplayName("A2, A4: a batch without a reply is an unknown outcome for each attempt, and a retry leaves one node")
-    void reportsALostBatch() {
+    void reportsALostBatchAsUnknownOutcomes() {
         List<String> names = usedNames(MAX_IN_FLIGHT + MAX_WRITES);
         List<AcquireCommand> commands = requests(names);
         proxy.connections().forEach(TcpFaults::swallowReplies);
@@ -296,7 +296,7 @@ class ZooKeeperRequestsTest {
 
     @Test
     @DisplayName("An attempt does not overtake a release that waits for its batch")
-    void keepsTheOrderOfOneLock() {
+    void sendsABatchedReleaseBeforeTheNextAttempt() {
         List<AcquireCommand> commands = requests(usedNames(MAX_IN_FLIGHT + 1));
         together(commands, command -> enqueue(backend, command));
         proxy.holdReplies();
@@ -326,7 +326,7 @@ class ZooKeeperRequestsTest {
         return Mono.fromFuture(call.toFuture());
     }
 
-    /** Lets another client hold the lock in a new container, whose next number is the one that two uses left. */
+    /** Lets another client hold the lock in a new container, with the same next number as after two uses. */
     private void holdInNewContainer() {
         delete(container(NAME));
         cycle(other, request(NAME));

@@ -40,7 +40,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** One session keeps all locks of a backend, and what becomes of them when it does not, or when it does for too long. */
+/** Tests leases and waiters when a session expires, closes, or outlives them. */
 class ZooKeeperSessionTest {
     @RegisterExtension
     static final ZooKeeperExtension ZOOKEEPER = new ZooKeeperExtension();
@@ -73,23 +73,23 @@ class ZooKeeperSessionTest {
         expire(handles.element());
     }
 
-    /** Ends a session as the servers do, whose client then hears of it. */
+    /** Closes the session from a second handle, so that the first handle sees an expiry. */
     private static void expire(ZooKeeper handle) {
         call(() -> {
-            ZooKeeper thief = new ZooKeeper(
+            ZooKeeper second = new ZooKeeper(
                     ZOOKEEPER.ensemble().connectString(),
                     30_000,
                     event -> {},
                     handle.getSessionId(),
                     handle.getSessionPasswd());
-            await("the session moved", () -> thief.getState().isConnected());
-            thief.close();
+            await("the session moved", () -> second.getState().isConnected());
+            second.close();
             return true;
         });
     }
 
     @Test
-    @DisplayName("B7: with the session all its leases are lost at once, and the next call opens another")
+    @DisplayName("B7: an expired session loses all its leases at once, and the next call opens a new session")
     void losesAllLeasesWithTheSession() {
         List<Holder> holders =
                 Stream.generate(ZooKeeperFixture::holder).limit(20).toList();
@@ -100,7 +100,7 @@ class ZooKeeperSessionTest {
                 .toList();
 
         expire();
-        await("all are told of", () -> lost.size() == holders.size());
+        await("all losses are reported", () -> lost.size() == holders.size());
         listening.dispose();
 
         assertThat(lost).containsExactlyInAnyOrderElementsOf(holders);
@@ -115,8 +115,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("A13: a try that is the first to hear of the session's end continues in a new session")
-    void triesInANewSession() {
+    @DisplayName("A13: a try that meets an expired session continues in a new session")
+    void repeatsATryInANewSession() {
         backend.ping().block(PATIENCE);
 
         expire();
@@ -125,8 +125,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("F6: a waiter whose session ended is told to ask again")
-    void wakesWaitersOfALostSession() {
+    @DisplayName("F6: an expired session signals a recheck to its waiters")
+    void signalsARecheckWhenTheSessionExpires() {
         Mono<Long> rechecks = backend.signals().take(2).count().cache();
         rechecks.subscribe();
         get(backend.enqueue(command(name, holder()), CHECK));
@@ -137,8 +137,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("F1, F6: waiters have a shorter session; with that they lose their place, and no lease is lost")
-    void keepsWaitersInASessionOfTheirOwn() {
+    @DisplayName("F1, F6: waiters have a shorter session, and its expiry costs their places but no lease")
+    void losesNoLeaseWhenTheSessionOfTheWaitersExpires() {
         Holder first = holder();
         Holder waiter = holder();
         Queue<Holder> lost = new ConcurrentLinkedQueue<>();
@@ -153,22 +153,22 @@ class ZooKeeperSessionTest {
         expire(both.get(1));
 
         assertThat(get(recheck)).isEqualTo(new WaitSignal.Recheck());
-        await("only the holder is there", () -> fixture.nodes(name).size() == 1);
+        await("only the holder's node is left", () -> fixture.nodes(name).size() == 1);
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Queued.class);
         assertThat(get(backend.release(name, first))).isTrue();
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Granted.class);
         assertThat(lost).isEmpty();
         listening.dispose();
 
-        // its node is with the locks by now
+        // the grant has moved the node to the locks' session
         expire(List.copyOf(handles).get(2));
         assertThat(get(backend.renew(List.of(new Renewal(name, waiter, LEASE))).single()))
                 .isInstanceOf(RenewalResult.Renewed.class);
     }
 
     @Test
-    @DisplayName("F1: with the session of the locks the nodes of waiters go, too, and a waiter enters again")
-    void leavesNoWaiterOfALostSession() {
+    @DisplayName("F1: the expiry of the locks' session also removes the waiters' nodes, and a waiter can rejoin")
+    void removesWaitersWhenTheSessionOfTheLocksExpires() {
         Holder waiter = holder();
         ZooKeeperLockBackend other =
                 ZooKeeperLockBackend.create(ZOOKEEPER.ensemble().connectString());
@@ -179,7 +179,7 @@ class ZooKeeperSessionTest {
 
         expire();
 
-        await("only the holder is there", () -> fixture.nodes(name).size() == 1);
+        await("only the holder's node is left", () -> fixture.nodes(name).size() == 1);
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Queued.class);
         assertThat(get(other.release(name, first))).isTrue();
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Granted.class);
@@ -187,8 +187,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("C10, D2: whoever waits behind a lease whose client closes never sees the lock free before its time")
-    void leavesALeaseInItsPlace() {
+    @DisplayName("C10, D2: a closing client moves its lease to another session, and no waiter sees a free lock")
+    void keepsTheNodeOfALeaseWhenItsClientCloses() {
         Holder held = holder();
         get(backend.tryAcquire(command(name, held)));
         List<String> nodes = fixture.nodes(name);
@@ -209,8 +209,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("A10: a lease time that the session cannot keep is refused in words, and leaves nothing")
-    void refusesWhatTheSessionCannotKeep() {
+    @DisplayName("A10: a lease time beyond the negotiated session's limit is rejected, and leaves no node")
+    void rejectsALeaseTimeBeyondTheNegotiatedSession() {
         ZooKeeperLockBackend patient = backend.sessionTimeout(Duration.ofHours(1));
         AcquireCommand hour = new AcquireCommand(name, holder(), Duration.ofMinutes(40), 0, 1);
         assertThat(patient.leaseTimes().contain(hour.leaseTime())).isTrue();
@@ -228,8 +228,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("A2: a holder finds its node of an earlier session, does not rely on it, and does not wait for it")
-    void recognisesItsNodeOfAnEarlierSession() {
+    @DisplayName("A2: a holder neither relies on its node of an earlier session nor waits for it")
+    void replacesItsNodeOfAnEarlierSession() {
         Holder holder = holder();
         String container = LockQueue.container(name);
         fixture.create(container, "", CreateMode.CONTAINER);
@@ -250,8 +250,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("A2: a node that a holder does not know of goes, whoever stands between that and its new one")
-    void removesANodeThatItDoesNotKnowOf() {
+    @DisplayName("A2: a holder deletes its earlier node, even if another waiter is between its two nodes")
+    void deletesItsEarlierNodeAheadOfAnotherWaiter() {
         Holder holder = holder();
         String container = LockQueue.container(name);
         fixture.create(container, "", CreateMode.CONTAINER);
@@ -265,8 +265,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("D2, F2: the next waiter is handed the lock without a look, unless a holder has raised the token")
-    void asksForItsTokenWhereOneWasRaised() {
+    @DisplayName("D2, F2: the next waiter gets a hand-off, or only a turn if a token is raised")
+    void handsOffTheLockUnlessATokenIsRaised() {
         Holder first = holder();
         Holder second = holder();
         Holder third = holder();
@@ -275,31 +275,31 @@ class ZooKeeperSessionTest {
         get(backend.enqueue(command(name, first), CHECK));
         get(backend.enqueue(command(name, second), CHECK));
         get(backend.enqueue(raising, CHECK));
-        Queue<WaitSignal> told = new ConcurrentLinkedQueue<>();
+        Queue<WaitSignal> signals = new ConcurrentLinkedQueue<>();
         Disposable listening = backend.signals()
                 .filter(signal -> !(signal instanceof WaitSignal.Recheck))
-                .subscribe(told::add);
+                .subscribe(signals::add);
 
         assertThat(get(backend.release(name, first))).isTrue();
-        await("the second is told", () -> !told.isEmpty());
-        assertThat(told.remove()).isInstanceOf(WaitSignal.HandOff.class);
+        await("the second has a signal", () -> !signals.isEmpty());
+        assertThat(signals.remove()).isInstanceOf(WaitSignal.HandOff.class);
 
         assertThat(get(backend.release(name, second))).isTrue();
-        await("the third is told", () -> !told.isEmpty());
-        assertThat(told.remove()).isEqualTo(new WaitSignal.Turn(third));
+        await("the third has a signal", () -> !signals.isEmpty());
+        assertThat(signals.remove()).isEqualTo(new WaitSignal.Turn(third));
         get(backend.enqueue(command(name, fourth), CHECK)); // sees a queue in which no token was raised
         assertThat(token(get(backend.enqueue(raising, CHECK)))).isGreaterThan(1L << 60);
 
         assertThat(get(backend.release(name, third))).isTrue();
-        await("the fourth is told", () -> !told.isEmpty());
-        assertThat(told).containsOnly(new WaitSignal.Turn(fourth));
+        await("the fourth has a signal", () -> !signals.isEmpty());
+        assertThat(signals).containsOnly(new WaitSignal.Turn(fourth));
         assertThat(token(get(backend.enqueue(command(name, fourth), CHECK)))).isGreaterThan((1L << 60) + 1);
         listening.dispose();
     }
 
     @Test
-    @DisplayName("A3, G7: attempts that are cancelled at any moment, and never given back, end with their lease time")
-    void endsWhatNobodyGaveBack() {
+    @DisplayName("A3, G7: the node of a cancelled attempt is deleted in time, even without a release")
+    void deletesTheNodesOfCancelledAttempts() {
         Flux.range(0, 300)
                 .flatMap(
                         i -> backend.enqueue(
@@ -315,8 +315,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("F3, F5: a release wakes one waiter, and nobody watches once all are gone")
-    void leavesNoWatch() {
+    @DisplayName("F3, F5: each waiter watches only its predecessor, and no watch outlasts the queue")
+    void watchesOnlyPredecessorsAndLeavesNoWatch() {
         Holder first = holder();
         Holder second = holder();
         get(backend.tryAcquire(command(name, first)));

@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Three servers that die, the leader first of all, and connections that are cut, refused or silent, in a {@link LockStorm}. */
+/** Runs a {@link LockStorm} that kills servers, most often the leader, and disturbs connections. */
 @Tag("nightly")
 class ZooKeeperStormTest {
     @Test
     @Timeout(3_600)
-    @DisplayName("H3, H5, D1: whatever server dies, no two clients hold a lock at a time, and tokens rise")
-    void excludesInAStorm() {
+    @DisplayName("H3, H5, D1: while servers and connections fail, a lock has one holder at a time, and tokens rise")
+    void keepsLocksExclusiveWhileServersFail() {
         LockStorm storm = new LockStorm(Duration.ofSeconds(3), Duration.ofMillis(10));
         try (ZooKeeperEnsemble servers = ZooKeeperEnsemble.start(3)) {
             await("a leader", () -> servers.leader().isPresent());
