@@ -12,6 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.zookeeper.KeeperException.ConnectionLossException;
 import org.apache.zookeeper.KeeperException.NoNodeException;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.common.ZKConfig;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -61,7 +63,7 @@ final class LockNames {
         }
     }
 
-    Mono<Step> step(LongestSession session, String prefix, @Nullable Cursor cursor) {
+    Mono<Step> step(Session session, String prefix, @Nullable Cursor cursor) {
         Snapshot known = latest;
         boolean usable = cursor != null && known != null && known.changed >= cursor.changed;
         return (usable ? Mono.justOrEmpty(known) : read(session))
@@ -81,22 +83,26 @@ final class LockNames {
         return new Step(names, full ? new Cursor(snapshot.changed, names.get(NAMES_PER_STEP - 1)).text() : null);
     }
 
-    private static Mono<Snapshot> read(LongestSession session) {
-        return Mono.fromFuture(() -> session.requests().read(LockQueue.ROOT, false), true)
+    private static Mono<Snapshot> read(Session session) {
+        return session.requests
+                .read(LockQueue.ROOT, false)
                 .flatMap(root -> children(session, root.stat().getNumChildren()))
                 .publishOn(Schedulers.boundedElastic()) // Sorting must not delay replies or timers.
                 .map(LockNames::snapshot);
     }
 
-    private static Mono<Requests.Children> children(LongestSession session, int count) {
-        int bytes = session.largestReply();
+    private static Mono<Requests.Children> children(Session session, int count) {
+        int bytes = session.handle
+                .getClientConfig()
+                .getInt(ZKConfig.JUTE_MAXBUFFER, ZKClientConfig.CLIENT_MAX_PACKET_LENGTH_DEFAULT);
         String remedy = "; look locks up by name, or raise this client's jute.maxbuffer from " + bytes + " bytes";
         if (count > bytes / BYTES_PER_NAME) {
             String rule = "ZooKeeper can list at most " + bytes / BYTES_PER_NAME + " lock names, but has " + count;
             return Mono.error(new LockBackendException("list", Kind.PERMANENT, rule + remedy, null));
         }
         String event = "the connection broke while reading " + count + " lock names, which may not fit into one reply";
-        return Mono.fromFuture(session.requests().children(LockQueue.ROOT), true)
+        return session.requests
+                .children(LockQueue.ROOT)
                 .onErrorMap(
                         ConnectionLossException.class,
                         e -> new LockBackendException("list", Kind.TRANSIENT, event + remedy, e));

@@ -39,9 +39,13 @@ record LockNode(String name, Holder holder, int number) {
                 Integer.parseInt(name.substring(HOLDER_LENGTH + 1)));
     }
 
-    /** Returns the name that replaces an exhausted node, which the given transaction created. */
-    static String spareName(Holder holder, long transaction) {
-        return prefix(holder) + (FIRST_SPARE + Math.floorMod(transaction, SPARE_NUMBERS));
+    String path(String lockName) {
+        return LockQueue.container(lockName) + "/" + name;
+    }
+
+    /** Returns the node that replaces this exhausted node, which the given transaction created. */
+    LockNode spare(long transaction) {
+        return of(prefix(holder) + (FIRST_SPARE + Math.floorMod(transaction, SPARE_NUMBERS)));
     }
 
     /** Returns the node that takes this node's place in a revocation. A stand-in is its own stand-in. */

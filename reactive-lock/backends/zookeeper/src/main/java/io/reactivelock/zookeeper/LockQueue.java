@@ -8,18 +8,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a lock's container.
  *
  * @param nodes the holder, followed by the waiters in order
  * @param raised whether the container stores a raised token
+ * @param lastChange the ID of the last transaction that created or deleted a child of the container
  */
-record LockQueue(List<LockNode> nodes, boolean raised) {
+record LockQueue(List<LockNode> nodes, boolean raised, long lastChange) {
     static final String ROOT = "/reactive-lock";
 
-    static final LockQueue EMPTY = new LockQueue(List.of(), false);
+    static final LockQueue EMPTY = new LockQueue(List.of(), false, 0);
 
     private static final String TOKEN = "token";
 
@@ -55,7 +55,8 @@ record LockQueue(List<LockNode> nodes, boolean raised) {
             }
         }
         nodes.sort(Comparator.comparingInt(LockNode::number));
-        return new LockQueue(List.copyOf(nodes), nodes.size() < children.names().size());
+        boolean raised = nodes.size() < children.names().size();
+        return new LockQueue(List.copyOf(nodes), raised, children.stat().getPzxid());
     }
 
     static LockBackendException foreign(String lockName) {
@@ -63,37 +64,23 @@ record LockQueue(List<LockNode> nodes, boolean raised) {
                 lockName, Kind.PERMANENT, "the node " + container(lockName) + " has foreign data or children", null);
     }
 
-    /** Returns the queue of a container that has only this node. */
-    static LockQueue only(LockNode node) {
-        return new LockQueue(List.of(node), false);
+    /** Returns whether the container has no other child than this node. */
+    boolean hasOnly(LockNode node) {
+        return !raised && nodes.equals(List.of(node));
     }
 
     /** Returns the queue after the holder has left. */
     LockQueue withoutFirst() {
-        return new LockQueue(nodes.subList(1, nodes.size()), raised);
-    }
-
-    /** Returns the holder's node, or null if the lock is free. */
-    @Nullable
-    LockNode first() {
-        return nodes.isEmpty() ? null : nodes.get(0);
+        return new LockQueue(nodes.subList(1, nodes.size()), raised, lastChange);
     }
 
     boolean isHeldBy(Holder holder) {
-        LockNode first = first();
-        return first != null && first.holder().equals(holder);
+        return !nodes.isEmpty() && nodes.get(0).holder().equals(holder);
     }
 
-    /** Returns the number of nodes before the given node, which must be in the queue. */
+    /** Returns the number of nodes before the given node, or -1 if it is not in the queue. */
     int position(LockNode node) {
         return nodes.indexOf(node);
-    }
-
-    /** Returns the node's predecessor, or null for the first node. */
-    @Nullable
-    LockNode previous(LockNode node) {
-        int position = position(node);
-        return position == 0 ? null : nodes.get(position - 1);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.reactivelock.zookeeper;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.zookeeper.QueueRequests.OwnNode;
 import reactor.core.publisher.Mono;
 
 /**
@@ -11,7 +12,7 @@ import reactor.core.publisher.Mono;
  * that later tokens exceed it.
  */
 final class LockTokens {
-    static final Stored NONE = new Stored(0, "", -1);
+    private static final Stored NONE = new Stored(0, "", -1);
 
     private final Requests requests;
 
@@ -36,53 +37,37 @@ final class LockTokens {
         }
     }
 
-    /** Returns the token of the first place in the queue. Repeated calls return the same token. */
-    Mono<Long> of(Place place, LockQueue queue) {
-        if (place.token() > 0) {
-            return Mono.just(place.token());
-        }
-        if (arePlain(place, queue)) {
-            return Mono.just(place.transaction());
-        }
-        return stored(place.lockName(), queue).flatMap(last -> above(place, last));
+    /** Emits the token of a lock's first node, after raising it if necessary. A repeat emits the same token. */
+    Mono<Long> assign(AcquireCommand command, OwnNode first, boolean raised) {
+        String holder = command.holder().toString();
+        return stored(command.name(), raised).flatMap(last -> {
+            long floor = Math.max(last.token, command.tokenAbove());
+            if (last.holder.equals(holder)) {
+                return Mono.just(last.token);
+            }
+            if (first.transaction() > floor) {
+                return Mono.just(first.transaction());
+            }
+            if (floor == Long.MAX_VALUE) {
+                return Mono.error(new LockBackendException(
+                        command.name(), Kind.PERMANENT, "the fencing tokens of this lock are used up", null));
+            }
+            Stored next = new Stored(floor + 1, holder, last.version);
+            return requests.storeAndMark(first.path(), LockQueue.token(command.name()), next.text(), last.version)
+                    .thenReturn(next.token);
+        });
     }
 
-    /** Returns the token of a holder that has the lock in another session. */
-    Mono<Long> ofAnother(AcquireCommand command, LockQueue queue, LockNode node) {
-        String path = LockQueue.container(command.name()) + "/" + node.name();
-        return stored(command.name(), queue)
-                .flatMap(last -> last.holder.equals(command.holder().toString())
+    /** Emits the token of a holder that has the lock in another session. */
+    Mono<Long> ofFirst(String lockName, LockQueue queue) {
+        LockNode first = queue.nodes().get(0);
+        return stored(lockName, queue.raised())
+                .flatMap(last -> last.holder.equals(first.holder().toString())
                         ? Mono.just(last.token)
-                        : Mono.fromFuture(requests.read(path, false), true).map(Requests.Data::transaction));
+                        : requests.read(first.path(lockName), false).map(Requests.Data::transaction));
     }
 
-    /** Returns whether the transaction ID can serve as the token. */
-    boolean arePlain(Place place, LockQueue queue) {
-        return !queue.raised() && place.command().tokenAbove() == 0;
-    }
-
-    Mono<Stored> stored(String lockName, LockQueue queue) {
-        return queue.raised()
-                ? Mono.fromFuture(() -> requests.read(LockQueue.token(lockName), false), true)
-                        .map(Stored::of)
-                : Mono.just(NONE);
-    }
-
-    private Mono<Long> above(Place place, Stored last) {
-        long floor = Math.max(last.token, place.command().tokenAbove());
-        if (last.holder.equals(place.holder().toString())) {
-            return Mono.just(last.token);
-        }
-        if (place.transaction() > floor) {
-            return Mono.just(place.transaction());
-        }
-        if (floor == Long.MAX_VALUE) {
-            return Mono.error(new LockBackendException(
-                    place.lockName(), Kind.PERMANENT, "the fencing tokens of this lock are used up", null));
-        }
-        Stored raised = new Stored(floor + 1, place.holder().toString(), last.version);
-        String path = LockQueue.token(place.lockName());
-        return Mono.fromFuture(() -> requests.storeAndMark(place.path(), path, raised.text(), raised.version), true)
-                .thenReturn(raised.token);
+    Mono<Stored> stored(String lockName, boolean raised) {
+        return raised ? requests.read(LockQueue.token(lockName), false).map(Stored::of) : Mono.just(NONE);
     }
 }

@@ -4,320 +4,543 @@ import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.zookeeper.VacantContainers.LoneNode;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.zookeeper.QueueRequests.OwnNode;
 import java.time.Duration;
-import java.util.Objects;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.zookeeper.KeeperException.NoNodeException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
+import reactor.core.publisher.Sinks;
 
 /**
- * A holder's place in the queue of a lock. It exists from the first request for a node until the node is gone.
+ * A holder's place in the queue of a lock, from its first attempt until its node is gone.
  *
  * <pre>
- * ASKING  --queued-->  WAITING   other nodes are ahead
- * either  --hold---->  HELD      the lock was granted
- * any     --remove-->  LEAVING   the node is being deleted, after a release or an expiry
- * any     --end----->  GONE      the node is gone
+ * state           | queue    | other facts             | decision after every event: the first row that fits
+ * ----------------+----------+-------------------------+-------------------------------------------------------
+ * any             | any      | a request is pending    | wait, so that no request overtakes another (A3)
+ * GONE            | any      |                         | end this object
+ * LEAVING         | any      |                         | delete the node (H9)
+ * any             | any      | no attempt, not woken   | wait
+ * ENTERING        | any      |                         | create the node
+ * any             | outdated |                         | read the queue
+ * any             | any      | the holder has 2 nodes  | delete the earlier node (A2)
+ * any             | behind   | only single tries       | answer "busy"; leave if the place has never waited
+ * ENTERED, MOVING | behind   |                         | move the node to the waiters' session (H16)
+ * any             | behind   | no watch since the read | watch the predecessor
+ * any             | behind   |                         | answer "queued"
+ * MOVING, WAITING | first    |                         | move the node to the locks' session (H16)
+ * any             | first    | no write since attempt  | have a quorum confirm the node (H5)
+ * any             | first    | the token may be raised | request the token; without an attempt, signal a turn
+ * any             | first    |                         | answer "granted"; without an attempt, signal a hand-off
  * </pre>
  *
- * <p>A session keeps its nodes while its client lives. Each place therefore has its own deadline, at which the client
- * removes it. A renewal extends the deadline of a lease, and a check extends the deadline of a waiter.
+ * <p>Each event is one step under this object's monitor. The event changes the facts, and then {@link #decide} applies
+ * the table. Requests, answers and signals are effects of the step, and run after the monitor is released. The reply to
+ * a request is a new event. A waiter is <i>woken</i> by a change of its predecessor's node.
+ *
+ * <p>A session keeps its nodes while its client lives. Each place therefore has a deadline, at which it leaves. A
+ * renewal extends the deadline of a lease, and an attempt extends the deadline of a waiter.
  */
 final class Place {
     private enum State {
-        ASKING,
+        /** No node is known, but a request that lost its reply may have created one. */
+        ENTERING,
+        ENTERED,
+        /** Either session may own the node. */
+        MOVING,
         WAITING,
+        /** The node of a waiter is back in the locks' session. */
+        CALLED,
         HELD,
         LEAVING,
+        /** The node was deleted, or a reply or an event has shown that it is missing. */
         GONE
     }
 
-    /** The session that owns the node. */
-    private enum Keeper {
-        LOCKS,
-        UNKNOWN,
-        WAITERS
-    }
-
-    /** The minimum time that a place is kept while it waits for a reply. */
+    /** The minimum time that a place is kept while an attempt waits for replies. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
 
+    /** The time that a waiter has to claim a lock after a hand-off. */
+    private static final Duration CLAIM_TIME = Duration.ofSeconds(5);
+
+    /** A waiter loses its place after this many missed checks. */
+    private static final int MISSED_CHECKS = 3;
+
+    /** A waiter this many places further back checks half as often as the first. */
+    private static final int PLACES_PER_INTERVAL = 8;
+
+    /** The time of an event, and its effects. */
+    private record Step(long now, List<Runnable> effects) {}
+
+    /** A caller that waits for its answer. A single try has no check interval. */
+    private record Attempt(@Nullable Duration checkInterval, long askedAt, MonoSink<Mono<AttemptResult>> caller) {}
+
+    /** A snapshot of a held place, with the send time of the last write that confirmed its node. */
+    record Lease(OwnNode node, long confirmedAt, long deadline) {}
+
+    private final Places places;
+    private final QueueRequests requests;
     private final String lockName;
-    private final String container;
     private final Holder holder;
+    private final Sinks.One<Mono<Boolean>> ended = Sinks.one();
 
-    /** Deletes the node, and retries until the server confirms. All subscribers share one removal. */
-    private final Mono<Boolean> removal;
-
-    /** Guarded by this, like all fields below. */
-    private State state = State.ASKING;
-
-    private Keeper keeper = Keeper.LOCKS;
+    // Guarded by this
+    private final List<Attempt> attempts = new ArrayList<>(1);
+    private State state = State.ENTERING;
     private AcquireCommand command;
-    private long until;
-    private boolean tried;
-    private @Nullable Mono<LockQueue> entry;
-    private @Nullable LockNode node;
-    private @Nullable String path;
-    private @Nullable LoneNode lone;
-    private long transaction;
-    private long writtenAt;
+    private long askedAt;
+    private long deadline;
+    private boolean requestPending;
+    private boolean createSent;
+    private @Nullable OwnNode node;
+    private long confirmedAt;
     private long token;
 
-    /** When the holder was last told that it has to wait. */
-    private long queuedAt;
+    // The queue at its last read, and the watch on the predecessor
+    private LockQueue queue = LockQueue.EMPTY;
+    private boolean queueOutdated = true;
+    private @Nullable String predecessor;
+    private boolean watchSent;
+    private boolean woken;
 
-    /** True if the deadline passed before the place was removed. */
+    /** True if the predecessor's deletion would prove, without a read, that this node is first and its token valid. */
+    private boolean nextInLine;
+
+    // The end
+    private int ticksHeld;
     private boolean expired;
+    private boolean forgotten;
+    private @Nullable Mono<AttemptResult> lastAnswer;
+    private Mono<Boolean> releaseResult = Mono.just(false);
 
-    /** True if the place was held at the last call of {@link #isHeldForLonger}. */
-    private boolean seenHeld;
-
-    private boolean watched;
-
-    Place(AcquireCommand command, Function<Place, Mono<Boolean>> removal) {
-        this.lockName = command.name();
-        this.container = LockQueue.container(lockName);
-        this.holder = command.holder();
+    Place(Places places, AcquireCommand command) {
+        this.places = places;
         this.command = command;
-        // Wait for the pending create. An earlier search could miss the node and leave it behind.
-        this.removal = Mono.defer(() ->
-                        node() != null ? removal.apply(this) : entryEnded().then(Mono.defer(() -> removal.apply(this))))
-                .cache();
+        requests = places.requests;
+        lockName = command.name();
+        holder = command.holder();
+        deadline = places.expiry.now() + ANSWER_TIME.toNanos();
     }
 
-    private synchronized Mono<Void> entryEnded() {
-        return entry == null ? Mono.empty() : entry.onErrorComplete().then();
-    }
+    // Steps and decisions
 
-    String lockName() {
-        return lockName;
-    }
-
-    /** Returns the path of the lock's container. */
-    String container() {
-        return container;
-    }
-
-    Holder holder() {
-        return holder;
-    }
-
-    synchronized AcquireCommand command() {
-        return command;
-    }
-
-    synchronized @Nullable LockNode node() {
-        return node;
-    }
-
-    /** Returns the path of the node. The place must have a node. */
-    synchronized String path() {
-        return Objects.requireNonNull(path);
-    }
-
-    /** Returns the node if it was alone in its container when it entered, or null. */
-    synchronized @Nullable LoneNode lone() {
-        return lone;
-    }
-
-    /** Returns the ID of the transaction that created the node. */
-    synchronized long transaction() {
-        return transaction;
-    }
-
-    /** Returns the send time of the last write that confirmed the node. */
-    synchronized long writtenAt() {
-        return writtenAt;
-    }
-
-    /** Returns the fencing token, or 0 before the grant. */
-    synchronized long token() {
-        return token;
-    }
-
-    /**
-     * Records a first or repeated request, and extends the deadline.
-     *
-     * @return false if the place is leaving or gone
-     */
-    synchronized boolean ask(AcquireCommand newest, long now) {
-        if (isLeaving()) {
-            return false;
+    private void step(Consumer<Step> event) {
+        Step step = new Step(places.expiry.now(), new ArrayList<>());
+        synchronized (this) {
+            event.accept(step);
+            decide(step);
         }
-        command = newest;
-        keep(now, newest.leaseTime().compareTo(ANSWER_TIME) < 0 ? ANSWER_TIME : newest.leaseTime());
-        return true;
+        step.effects.forEach(Runnable::run);
     }
 
-    /**
-     * Creates the node. Concurrent callers share one attempt, and a call after a failure starts a new attempt.
-     *
-     * @param enter receives true for a retry, when a request that lost its reply may have created a node
-     */
-    synchronized Mono<LockQueue> entry(Function<Boolean, Mono<LockQueue>> enter) {
-        if (isLeaving()) {
-            return Mono.error(() -> new LockBackendException(
-                    lockName, Kind.TRANSIENT, "the attempt was cancelled or has expired", null));
+    private void decide(Step step) {
+        OwnNode own = node;
+        if (requestPending || !(isLeaving() || woken || !attempts.isEmpty())) {
+            return;
         }
-        if (entry == null) {
-            entry = enter.apply(tried).doOnError(error -> failedToEnter()).cache();
-            tried = true;
-        }
-        return entry;
-    }
-
-    private synchronized void failedToEnter() {
-        entry = null;
-    }
-
-    /** Records the created node. */
-    synchronized void enter(LockNode entered, Requests.Created created, long sentAt) {
-        node = entered;
-        path = created.path();
-        transaction = created.transaction();
-        writtenAt = sentAt;
-    }
-
-    synchronized void enteredAlone(LoneNode entered) {
-        lone = entered;
-    }
-
-    /** Records that a write sent at this time has confirmed the node. */
-    synchronized void confirm(long sentAt) {
-        writtenAt = Math.max(writtenAt, sentAt);
-    }
-
-    /** Records that a request to move the node to the waiters' session is about to be sent. */
-    synchronized void movesToWaiters() {
-        keeper = Keeper.UNKNOWN;
-    }
-
-    synchronized void movedToWaiters() {
-        if (keeper == Keeper.UNKNOWN) {
-            keeper = Keeper.WAITERS;
+        if (state == State.GONE) {
+            end(step);
+        } else if (state == State.LEAVING) {
+            deleteNode(step);
+        } else if (own == null) {
+            createNode(step);
+        } else if (queueOutdated) {
+            expectQueue();
+            send(step, () -> requests.read(lockName), this::onQueue);
+        } else if (queue.isDoubled(own.node())) {
+            queueOutdated = true;
+            send(step, () -> requests.deleteNodes(lockName, holder, own.node()::equals), (next, deleted) -> {});
+        } else if (queue.position(own.node()) > 0) {
+            decideBehind(step, own);
+        } else {
+            decideFirst(step, own);
         }
     }
 
-    /** Records that the locks' session owns the node, and that no earlier request can change that. */
-    synchronized void staysWithLocks() {
-        keeper = Keeper.LOCKS;
-    }
-
-    synchronized boolean isKeptAsWaiter() {
-        return keeper == Keeper.WAITERS;
-    }
-
-    /** Returns whether the waiters' session may own the node. */
-    synchronized boolean mayEndWithWaiters() {
-        return keeper != Keeper.LOCKS;
-    }
-
-    /** Marks the place as waiting, and keeps it until its next check is overdue. */
-    synchronized void queue(long now, Duration silence) {
-        if (!isLeaving()) {
-            state = State.WAITING;
-            queuedAt = now;
-            keep(now, silence);
+    private void decideBehind(Step step, OwnNode own) {
+        Mono<AttemptResult> busy = Mono.just(Places.BUSY);
+        boolean waits = woken || attempts.stream().anyMatch(attempt -> attempt.checkInterval != null);
+        if (!waits && state == State.ENTERED) {
+            leave(busy);
+            deleteNode(step);
+        } else if (!waits) {
+            answer(step, attempt -> busy);
+        } else if (state == State.ENTERED || state == State.MOVING) {
+            state = State.MOVING;
+            send(step, () -> requests.moveToWaiters(own), (next, moved) -> advance(State.WAITING));
+        } else if (!watchSent) {
+            watchPredecessor(step, queue.position(own.node()));
+        } else {
+            woken = false;
+            answer(step, attempt -> attempt.checkInterval == null ? busy : queued(step, own, attempt.checkInterval));
         }
     }
 
-    synchronized long queuedAt() {
-        return queuedAt;
-    }
-
-    /**
-     * Marks the place as holding the lock.
-     *
-     * @return false if the place is leaving or gone
-     */
-    synchronized boolean hold(long withToken, Duration leaseTime, long now) {
-        if (isLeaving()) {
-            return false;
+    private void decideFirst(Step step, OwnNode own) {
+        long sentAt = step.now;
+        AcquireCommand newest = command;
+        boolean raised = queue.raised();
+        if (state == State.MOVING || state == State.WAITING) {
+            send(step, () -> requests.moveToLocks(own), (next, moved) -> {
+                advance(State.CALLED);
+                confirm(sentAt);
+            });
+        } else if (confirmedAt - askedAt < 0) { // an isolated server answers reads with stale data
+            send(step, () -> requests.confirm(List.of(own)), (next, exists) -> confirm(sentAt));
+        } else if (token != 0) {
+            grant(step, token);
+        } else if (!raised && newest.tokenAbove() == 0) {
+            grant(step, own.transaction());
+        } else if (attempts.isEmpty()) {
+            follow(null);
+            signalTurnIfWoken(step);
+        } else {
+            send(step, () -> requests.tokens.assign(newest, own, raised), (next, assigned) -> token = assigned);
         }
-        state = State.HELD;
-        token = withToken;
-        keep(now, leaseTime);
-        return true;
     }
 
-    synchronized boolean isHeld() {
-        return state == State.HELD;
+    /** Sends the place's one pending request, which must not complete empty. */
+    private <T> void send(Step step, Supplier<Mono<T>> request, BiConsumer<Step, T> onReply) {
+        send(step, request, onReply, this::onFailure);
     }
 
-    synchronized boolean isWaiting() {
-        return state == State.WAITING;
+    private <T> void send(
+            Step step, Supplier<Mono<T>> request, BiConsumer<Step, T> onReply, BiConsumer<Step, Throwable> onFailure) {
+        requestPending = true;
+        step.effects.add(() ->
+                Mono.defer(request).subscribe(reply -> settle(onReply, reply), error -> settle(onFailure, error)));
     }
 
-    /** Returns whether the node is being deleted or is gone. */
-    synchronized boolean isLeaving() {
-        return state == State.LEAVING || state == State.GONE;
-    }
-
-    /**
-     * Restarts the lease time.
-     *
-     * @return false if the place holds no lease
-     */
-    synchronized boolean renew(Duration leaseTime, long now) {
-        if (state != State.HELD) {
-            return false;
-        }
-        keep(now, leaseTime);
-        return true;
-    }
-
-    private void keep(long now, Duration time) {
-        until = now + time.toNanos();
-    }
-
-    /** Returns the time until the deadline. */
-    synchronized Duration left(long now) {
-        return Duration.ofNanos(until - now);
-    }
-
-    /** Returns whether the deadline has passed and the removal has not begun. If so, marks the place as expired. */
-    synchronized boolean isOver(long now) {
-        if (isLeaving() || now - until < 0) {
-            return false;
-        }
-        expired = true;
-        return true;
-    }
-
-    /** Returns true once: the first time that two consecutive calls find the place held. */
-    synchronized boolean isHeldForLonger() {
-        boolean longer = state == State.HELD && seenHeld && !watched;
-        seenHeld = state == State.HELD;
-        watched |= longer;
-        return longer;
-    }
-
-    synchronized boolean hasExpired() {
-        return expired;
-    }
-
-    /** Deletes the node, and emits whether it existed and had time left. Cancelling does not stop the removal. */
-    Mono<Boolean> remove() {
-        return Mono.defer(() -> {
-            synchronized (this) {
-                if (!isLeaving()) {
-                    state = State.LEAVING;
-                }
-            }
-            return removal;
+    private <T> void settle(BiConsumer<Step, T> event, T outcome) {
+        step(step -> {
+            requestPending = false;
+            event.accept(step, outcome);
         });
     }
 
+    private void onFailure(Step step, Throwable error) {
+        queueOutdated = true;
+        if (error instanceof NoNodeException missing && isAt(missing.getPath())) {
+            lose(step);
+            return;
+        }
+        LockBackendException failure = ZooKeeperErrors.of(lockName, error);
+        signalTurnIfWoken(step);
+        if (failure.isOutcomeUnknown() || isLeaving()) {
+            answer(step, attempt -> Mono.error(failure));
+        } else {
+            leave(Mono.error(failure));
+        }
+    }
+
+    private void answer(Step step, Function<Attempt, Mono<AttemptResult>> answers) {
+        for (Attempt attempt : attempts) {
+            Mono<AttemptResult> answer = answers.apply(attempt);
+            step.effects.add(() -> attempt.caller.success(answer));
+        }
+        attempts.clear();
+    }
+
+    private void advance(State next) {
+        if (!isLeaving()) {
+            state = next;
+        }
+    }
+
+    private boolean isLeaving() {
+        return state == State.LEAVING || state == State.GONE;
+    }
+
+    private boolean isAt(@Nullable String path) {
+        return node != null && node.path().equals(path);
+    }
+
+    // Entering the queue
+
+    /** Makes an attempt. If this place is leaving, the holder's next place makes it. */
+    Mono<AttemptResult> ask(AcquireCommand newest, @Nullable Duration checkInterval) {
+        long keptNanos = Math.max(newest.leaseTime().toNanos(), ANSWER_TIME.toNanos());
+        Mono<Mono<AttemptResult>> answer = Mono.create(caller -> {
+            Attempt attempt = new Attempt(checkInterval, places.expiry.now(), caller);
+            step(step -> {
+                if (isLeaving()) {
+                    step.effects.add(() -> caller.success(ended.asMono().then(places.ask(newest, checkInterval))));
+                    return;
+                }
+                attempts.add(attempt);
+                command = newest;
+                askedAt = attempt.askedAt;
+                queueOutdated = true;
+                deadline = step.now + keptNanos;
+            });
+            caller.onCancel(() -> step(step -> attempts.remove(attempt)));
+        });
+        return answer.flatMap(Function.identity());
+    }
+
+    private void createNode(Step step) {
+        boolean again = createSent;
+        createSent = true;
+        confirmedAt = step.now; // counts only once the node exists
+        expectQueue();
+        send(step, () -> requests.enter(lockName, holder, again), (next, entry) -> {
+            node = entry.node();
+            advance(State.ENTERED);
+            LockQueue read = entry.queue();
+            if (read == null) {
+                queueOutdated = true;
+            } else {
+                onQueue(next, read);
+            }
+        });
+    }
+
+    /** Starts a read. An event before its reply outdates the queue again. */
+    private void expectQueue() {
+        queueOutdated = false;
+        watchSent = false;
+        nextInLine = false;
+    }
+
+    private void onQueue(Step step, LockQueue read) {
+        queue = read;
+        // The servers have replied, so the timeout is negotiated, unless the session has just expired. (A10)
+        Duration longest = places.expiry.longestLease();
+        if (!attempts.isEmpty() && !longest.isZero() && command.leaseTime().compareTo(longest) > 0) {
+            leave(error(
+                    Kind.PERMANENT,
+                    "leaseTime must be at most " + longest + " (three quarters of the negotiated session timeout),"
+                            + " but was " + command.leaseTime()));
+        } else if (node != null && read.position(node.node()) < 0) {
+            lose(step);
+        }
+    }
+
+    // Waiting
+
+    private void watchPredecessor(Step step, int position) {
+        String path = queue.nodes().get(position - 1).path(lockName);
+        long readAt = queue.lastChange();
+        follow(path);
+        watchSent = true;
+        nextInLine = position == 1;
+        send(step, () -> requests.watch(path), (next, found) -> {
+            queueOutdated |= found.isEmpty();
+            // A holder that has changed its node since the read may have raised the token.
+            nextInLine &= found.isPresent() && found.get().getMzxid() <= readAt;
+        });
+    }
+
+    private void follow(@Nullable String path) {
+        places.replacePredecessor(this, predecessor, path);
+        predecessor = path;
+    }
+
+    private Mono<AttemptResult> queued(Step step, OwnNode own, Duration checkInterval) {
+        Duration extra = checkInterval.multipliedBy(queue.position(own.node()) - 1L);
+        Duration checkAfter = checkInterval.plus(extra.dividedBy(PLACES_PER_INTERVAL));
+        deadline = step.now + checkAfter.multipliedBy(MISSED_CHECKS).toNanos();
+        return Mono.just(new AttemptResult.Queued(null, checkAfter, Duration.ofNanos(step.now)));
+    }
+
+    /** Wakes the waiter: it either has its turn now, or must follow another node. */
+    void onPredecessorChanged(String path, boolean deleted) {
+        step(step -> {
+            if (!path.equals(predecessor)) {
+                return;
+            }
+            if (deleted && nextInLine && !requestPending) {
+                queue = queue.withoutFirst();
+            } else {
+                queueOutdated = true;
+            }
+            follow(null);
+            woken = true;
+        });
+    }
+
+    /** If a node is changed and deleted while the client is disconnected, ZooKeeper reports only the deletion. */
+    void onDisconnected() {
+        step(step -> nextInLine = false);
+    }
+
+    void onWaitersExpired() {
+        step(step -> {
+            if (state == State.MOVING || state == State.WAITING) {
+                leave(null);
+            }
+        });
+    }
+
+    private void signalTurnIfWoken(Step step) {
+        if (woken) {
+            woken = false;
+            step.effects.add(() -> places.signals.emit(new WaitSignal.Turn(holder)));
+        }
+    }
+
+    // Holding the lock
+
+    private void grant(Step step, long granted) {
+        Duration leaseTime = command.leaseTime();
+        state = State.HELD;
+        token = granted;
+        woken = false; // a hand-off after an answer would cut the lease down to the claim time
+        follow(null);
+        if (attempts.isEmpty()) {
+            Duration claim = leaseTime.compareTo(CLAIM_TIME) < 0 ? leaseTime : CLAIM_TIME;
+            deadline = step.now + claim.toNanos();
+            WaitSignal handOff =
+                    new WaitSignal.HandOff(holder, granted(claim, confirmedAt), Duration.ofNanos(confirmedAt));
+            step.effects.add(() -> places.signals.emit(handOff));
+        } else {
+            deadline = step.now + leaseTime.toNanos();
+            answer(step, attempt -> Mono.just(granted(leaseTime, attempt.askedAt)));
+        }
+    }
+
+    private AttemptResult.Granted granted(Duration leaseTime, long from) {
+        Duration kept = places.expiry.kept(leaseTime, from, confirmedAt);
+        return new AttemptResult.Granted(token, 1, queue.nodes().size() > 1, kept);
+    }
+
+    private void confirm(long sentAt) {
+        if (sentAt - confirmedAt > 0) {
+            confirmedAt = sentAt;
+        }
+    }
+
+    void renew(Duration leaseTime) {
+        step(step -> deadline = state == State.HELD ? step.now + leaseTime.toNanos() : deadline);
+    }
+
+    void onRenewalConfirmed(long sentAt) {
+        step(step -> confirm(sentAt));
+    }
+
+    synchronized @Nullable Lease lease() {
+        return state == State.HELD && node != null ? new Lease(node, confirmedAt, deadline) : null;
+    }
+
+    /** Leaves at the deadline. Watches a lease only from its second tick on, because most locks are released sooner. */
+    void onTick() {
+        step(step -> {
+            if (!isLeaving() && step.now - deadline >= 0) {
+                expired = true;
+                leave(null);
+            } else if (state == State.HELD && node != null && ticksHeld < 2 && ++ticksHeld == 2) {
+                watchOwnNode(step, node.path());
+            }
+        });
+    }
+
+    /** Reports a loss at once. If this request fails, the next renewal reports the loss. */
+    private void watchOwnNode(Step step, String path) {
+        step.effects.add(() -> requests.watch(path)
+                .onErrorComplete()
+                .filter(found -> found.isEmpty())
+                .subscribe(missing -> onNodeChanged(path, true)));
+    }
+
+    // The end of a place
+
+    void onNodeChanged(String path, boolean deleted) {
+        step(step -> {
+            if (isAt(path) && deleted) {
+                lose(step);
+            } else if (isAt(path)) {
+                watchOwnNode(step, path); // a revocation looks like a change (O3)
+            }
+        });
+    }
+
+    void onSessionEnded() {
+        step(this::lose);
+    }
+
+    /** Records that the node is gone although this client did not delete it. */
+    private void lose(Step step) {
+        if (state == State.HELD) {
+            step.effects.add(() -> places.losses.emit(holder));
+        }
+        signalTurnIfWoken(step);
+        if (!isLeaving()) {
+            leave(error(Kind.TRANSIENT, "the holder's node was deleted, so it lost its place"));
+            state = State.GONE;
+        }
+    }
+
     /**
-     * Records that the node is gone.
+     * Deletes the node, and emits whether it existed and had time left. Cancelling does not stop the deletion.
      *
-     * @return whether a lease was lost, that is, ended without a removal by this client
+     * @param evenIfWaiting false for a release, which leaves a waiter in its place
      */
-    synchronized boolean end() {
-        boolean lost = state == State.HELD;
-        state = State.GONE;
-        return lost;
+    Mono<Boolean> remove(boolean evenIfWaiting) {
+        Mono<Mono<Boolean>> result = Mono.create(caller -> step(step -> {
+            if (!evenIfWaiting && (state == State.WAITING || state == State.CALLED)) {
+                step.effects.add(() -> caller.success(Mono.just(false)));
+            } else {
+                leave(null);
+                step.effects.add(() -> caller.success(ended.asMono().flatMap(Function.identity())));
+            }
+        }));
+        return result.flatMap(Function.identity());
+    }
+
+    /** Starts to leave. Waiting attempts get their answer when the node is gone, so that they leave nothing behind. */
+    private void leave(@Nullable Mono<AttemptResult> answer) {
+        if (!isLeaving()) {
+            state = State.LEAVING;
+            lastAnswer = answer;
+            woken = false;
+            follow(null);
+        }
+    }
+
+    private void deleteNode(Step step) {
+        OwnNode own = node;
+        send(
+                step,
+                () -> own == null ? requests.deleteNodes(lockName, holder, any -> false) : requests.delete(own),
+                (next, existed) -> {
+                    state = State.GONE;
+                    releaseResult = Mono.just(existed && !expired);
+                    if (existed && !expired) {
+                        places.released.add(holder);
+                    }
+                },
+                (next, error) -> {
+                    state = State.GONE;
+                    releaseResult = Mono.error(error);
+                });
+    }
+
+    private void end(Step step) {
+        if (forgotten) {
+            return;
+        }
+        forgotten = true;
+        places.forget(holder, this);
+        OwnNode own = node;
+        Mono<Boolean> result = releaseResult;
+        Mono<AttemptResult> last = lastAnswer;
+        if (own != null) {
+            step.effects.add(() -> requests.onGone(own));
+        }
+        answer(step, attempt -> last != null ? last : error(Kind.UNKNOWN, "the attempt was cancelled or has expired"));
+        step.effects.add(() -> ended.emitValue(result, Sinks.EmitFailureHandler.FAIL_FAST));
+    }
+
+    private Mono<AttemptResult> error(Kind kind, String message) {
+        return Mono.error(() -> new LockBackendException(lockName, kind, message, null));
     }
 }

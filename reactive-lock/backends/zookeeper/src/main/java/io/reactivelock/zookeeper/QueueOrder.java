@@ -18,6 +18,12 @@ final class QueueOrder {
 
     private record Ranked(LockNode node, long rank) {}
 
+    Mono<LockQueue> read(String lockName) {
+        return requests.children(LockQueue.container(lockName))
+                .flatMap(children -> of(lockName, children))
+                .onErrorReturn(NoNodeException.class, LockQueue.EMPTY);
+    }
+
     Mono<LockQueue> of(String lockName, Requests.Children children) {
         LockQueue listed = LockQueue.of(lockName, children);
         if (listed.nodes().size() < 2 || listed.nodes().stream().allMatch(LockNode::isInSequence)) {
@@ -29,7 +35,9 @@ final class QueueOrder {
                 .map(Ranked::node)
                 .collectList()
                 // A holder that has left since the listing may have raised the token.
-                .zipWhen(nodes -> isRaised(lockName), LockQueue::new);
+                .zipWhen(
+                        nodes -> isRaised(lockName),
+                        (nodes, raised) -> new LockQueue(nodes, raised, listed.lastChange()));
     }
 
     /**
@@ -41,15 +49,15 @@ final class QueueOrder {
     }
 
     private Mono<Ranked> rank(String lockName, LockNode node) {
-        return read(LockQueue.container(lockName) + "/" + node.name())
+        return dataIfPresent(node.path(lockName))
                 .map(data -> new Ranked(node, data.isMarked() ? Long.MIN_VALUE : data.transaction()));
     }
 
     private Mono<Boolean> isRaised(String lockName) {
-        return read(LockQueue.token(lockName)).hasElement();
+        return dataIfPresent(LockQueue.token(lockName)).hasElement();
     }
 
-    private Mono<Requests.Data> read(String path) {
-        return Mono.fromFuture(requests.read(path, false), true).onErrorComplete(NoNodeException.class);
+    private Mono<Requests.Data> dataIfPresent(String path) {
+        return requests.read(path, false).onErrorComplete(NoNodeException.class);
     }
 }

@@ -3,33 +3,33 @@ package io.reactivelock.zookeeper;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.zookeeper.AsyncCallback.Children2Callback;
 import org.apache.zookeeper.AsyncCallback.Create2Callback;
 import org.apache.zookeeper.AsyncCallback.DataCallback;
 import org.apache.zookeeper.AsyncCallback.MultiCallback;
-import org.apache.zookeeper.AsyncCallback.StatCallback;
-import org.apache.zookeeper.AsyncCallback.VoidCallback;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.KeeperException.NodeExistsException;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Stat;
+import reactor.core.publisher.Mono;
 
 /**
- * The asynchronous requests on one ZooKeeper handle. Each method sends its request and returns at once. ZooKeeper runs
- * the requests of a session in order, even across reconnects. Replies arrive in that order on the handle's event
- * thread. Requests fail with a {@link KeeperException}.
+ * The asynchronous requests on one ZooKeeper handle. Each subscription sends a request, which a cancel does not stop.
+ * ZooKeeper runs the requests of a session in order, even across reconnects. Replies arrive in that order on the
+ * handle's event thread. Requests fail with a {@link KeeperException}.
  */
 final class Requests {
     static final int ANY_VERSION = -1;
@@ -72,61 +72,56 @@ final class Requests {
         }
     }
 
-    CompletableFuture<Created> createNode(String prefix) {
-        CompletableFuture<Created> answer = new CompletableFuture<>();
-        Create2Callback callback = (code, path, context, name, stat) ->
-                complete(answer, code, prefix, () -> new Created(name, stat.getCzxid(), 1));
-        handle.create(prefix, NO_DATA, acl, CreateMode.EPHEMERAL_SEQUENTIAL, callback, null);
-        return answer;
+    Mono<Created> create(String path, String text, CreateMode mode) {
+        return send(reply -> {
+            Create2Callback callback = (code, asked, context, name, stat) ->
+                    complete(reply, code, path, () -> new Created(name, stat.getCzxid(), 1));
+            handle.create(path, text.getBytes(UTF_8), acl, mode, callback, null);
+        });
+    }
+
+    Mono<Void> createIfMissing(String path, CreateMode mode) {
+        return create(path, "", mode).onErrorComplete(NodeExistsException.class).then();
     }
 
     /** Creates a container and its first node atomically. */
-    CompletableFuture<Created> createNodeIn(String container, String prefix) {
+    Mono<Created> createNodeIn(String container, String prefix) {
         Transaction transaction = transaction();
         Function<List<OpResult>, Created> outcome = transaction.createNodeIn(container, prefix);
-        return multi(transaction.operations()).thenApply(outcome);
+        return multi(transaction.operations()).map(outcome);
     }
 
     Transaction transaction() {
         return new Transaction(acl);
     }
 
-    /** Returns the results of a transaction, or nothing if the servers rejected an operation and so applied none. */
-    CompletableFuture<Optional<List<OpResult>>> tryCommit(Transaction transaction) {
-        CompletableFuture<Optional<List<OpResult>>> answer = new CompletableFuture<>();
-        MultiCallback callback = (code, path, context, results) -> {
-            if (code != Code.OK.intValue() && results != null && !results.isEmpty()) {
-                answer.complete(Optional.empty());
-            } else {
-                complete(answer, code, LockQueue.ROOT, () -> Optional.of(results));
-            }
-        };
-        handle.multi(transaction.operations(), callback, null);
-        return answer;
-    }
-
-    CompletableFuture<Created> create(String path, String text, CreateMode mode) {
-        CompletableFuture<Created> answer = new CompletableFuture<>();
-        Create2Callback callback = (code, asked, context, name, stat) ->
-                complete(answer, code, path, () -> new Created(name, stat.getCzxid(), 1));
-        handle.create(path, text.getBytes(UTF_8), acl, mode, callback, null);
-        return answer;
+    /** Emits the results of a transaction, or no results if the servers rejected an operation and so applied none. */
+    Mono<Optional<List<OpResult>>> tryCommit(Transaction transaction) {
+        return send(reply -> {
+            MultiCallback callback = (code, path, context, results) -> {
+                if (code != Code.OK.intValue() && results != null && !results.isEmpty()) {
+                    reply.complete(Optional.empty());
+                } else {
+                    complete(reply, code, LockQueue.ROOT, () -> Optional.of(results));
+                }
+            };
+            handle.multi(transaction.operations(), callback, null);
+        });
     }
 
     /** Replaces the data of a node if it has the given version. */
-    CompletableFuture<Stat> write(String path, String text, int version) {
-        CompletableFuture<Stat> answer = new CompletableFuture<>();
-        StatCallback callback = (code, asked, context, stat) -> complete(answer, code, path, () -> stat);
-        handle.setData(path, text.getBytes(UTF_8), version, callback, null);
-        return answer;
+    Mono<Stat> write(String path, String text, int version) {
+        byte[] data = text.getBytes(UTF_8);
+        return send(reply -> handle.setData(
+                path, data, version, (code, asked, context, stat) -> complete(reply, code, path, () -> stat), null));
     }
 
-    CompletableFuture<Children> children(String path) {
-        CompletableFuture<Children> answer = new CompletableFuture<>();
-        Children2Callback callback =
-                (code, asked, context, names, stat) -> complete(answer, code, path, () -> new Children(names, stat));
-        handle.getChildren(path, false, callback, null);
-        return answer;
+    Mono<Children> children(String path) {
+        return send(reply -> {
+            Children2Callback callback =
+                    (code, asked, context, names, stat) -> complete(reply, code, path, () -> new Children(names, stat));
+            handle.getChildren(path, false, callback, null);
+        });
     }
 
     /**
@@ -134,44 +129,33 @@ final class Requests {
      *
      * @param watched whether to report the node's next change to the handle's watcher, if the node exists
      */
-    CompletableFuture<Data> read(String path, boolean watched) {
-        CompletableFuture<Data> answer = new CompletableFuture<>();
-        DataCallback callback = (code, asked, context, bytes, stat) ->
-                complete(answer, code, path, () -> new Data(bytes == null ? "" : new String(bytes, UTF_8), stat));
-        handle.getData(path, watched, callback, null);
-        return answer;
+    Mono<Data> read(String path, boolean watched) {
+        return send(reply -> {
+            DataCallback callback = (code, asked, context, bytes, stat) ->
+                    complete(reply, code, path, () -> new Data(bytes == null ? "" : new String(bytes, UTF_8), stat));
+            handle.getData(path, watched, callback, null);
+        });
     }
 
     /** Reports the next change of an existing node to the watcher, and every change of the connection until then. */
-    CompletableFuture<Stat> watch(String path, Watcher watcher) {
-        CompletableFuture<Stat> answer = new CompletableFuture<>();
-        DataCallback callback = (code, asked, context, bytes, stat) -> complete(answer, code, path, () -> stat);
-        handle.getData(path, watcher, callback, null);
-        return answer;
+    Mono<Stat> watch(String path, Watcher watcher) {
+        return send(reply -> handle.getData(
+                path, watcher, (code, asked, context, bytes, stat) -> complete(reply, code, path, () -> stat), null));
     }
 
-    CompletableFuture<Boolean> delete(String path) {
-        return delete(path, ANY_VERSION);
-    }
-
-    CompletableFuture<Boolean> delete(String path, int version) {
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        VoidCallback callback = (code, asked, context) -> complete(answer, code, path, () -> true);
-        handle.delete(path, version, callback, null);
-        return answer;
+    Mono<Boolean> delete(String path, int version) {
+        return send(reply ->
+                handle.delete(path, version, (code, asked, context) -> complete(reply, code, path, () -> true), null));
     }
 
     /** Makes the server sync with the leader before it runs the next request. */
-    CompletableFuture<Boolean> catchUp() {
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        VoidCallback callback = (code, asked, context) -> complete(answer, code, "/", () -> true);
-        handle.sync("/", callback, null);
-        return answer;
+    Mono<Boolean> catchUp() {
+        return send(reply -> handle.sync("/", (code, asked, context) -> complete(reply, code, "/", () -> true), null));
     }
 
     /** Has a quorum confirm that the nodes exist. The error names the first missing node. */
-    CompletableFuture<List<OpResult>> check(List<String> paths) {
-        return multi(paths.stream().map(path -> Op.check(path, ANY_VERSION)).toList());
+    Mono<Boolean> check(List<String> paths) {
+        return commit(paths.stream().map(path -> Op.check(path, ANY_VERSION)).toList());
     }
 
     /**
@@ -179,8 +163,8 @@ final class Requests {
      *
      * @param version the version of the data to replace, or -1 to create the node
      */
-    CompletableFuture<List<OpResult>> storeAndMark(String there, String path, String data, int version) {
-        return multi(List.of(
+    Mono<Boolean> storeAndMark(String there, String path, String data, int version) {
+        return commit(List.of(
                 Op.setData(there, MARK.getBytes(US_ASCII), ANY_VERSION),
                 version < 0
                         ? Op.create(path, data.getBytes(US_ASCII), acl, CreateMode.PERSISTENT)
@@ -193,18 +177,18 @@ final class Requests {
      *
      * @param transaction the ID of the transaction that first created the node
      */
-    CompletableFuture<List<OpResult>> take(String path, long transaction) {
+    Mono<Boolean> take(String path, long transaction) {
         List<Op> operations = new ArrayList<>(taking(path, transaction, ANY_VERSION));
         operations.add(Op.setData(path, text(transaction), 0)); // makes any later takeNew fail
-        return multi(operations);
+        return commit(operations);
     }
 
     /**
      * Moves a node like {@link #take}, but fails with a {@code BadVersionException} if it has changed since its
      * creation.
      */
-    CompletableFuture<List<OpResult>> takeNew(String path, long transaction) {
-        return multi(taking(path, transaction, 0));
+    Mono<Boolean> takeNew(String path, long transaction) {
+        return commit(taking(path, transaction, 0));
     }
 
     /**
@@ -214,7 +198,7 @@ final class Requests {
      * @param text the data of the new node
      * @param unchanged the path of a node that must still have the given version, or -1 to be still missing
      */
-    CompletableFuture<List<OpResult>> replace(String path, String newPath, String text, String unchanged, int version) {
+    Mono<Boolean> replace(String path, String newPath, String text, String unchanged, int version) {
         List<Op> operations = new ArrayList<>(List.of(
                 Op.setData(path, NO_DATA, ANY_VERSION),
                 Op.delete(path, ANY_VERSION),
@@ -225,7 +209,7 @@ final class Requests {
         } else {
             operations.add(Op.check(unchanged, version));
         }
-        return multi(operations);
+        return commit(operations);
     }
 
     private List<Op> taking(String path, long transaction, int version) {
@@ -240,23 +224,17 @@ final class Requests {
         return Long.toString(transaction).getBytes(US_ASCII);
     }
 
-    /** Returns the negotiated session timeout, or zero before the first reply. */
-    Duration sessionTimeout() {
-        return Duration.ofMillis(handle.getSessionTimeout());
+    private Mono<Boolean> commit(List<Op> operations) {
+        return multi(operations).map(results -> true);
     }
 
     /** Runs the operations atomically. */
-    private CompletableFuture<List<OpResult>> multi(List<Op> operations) {
-        CompletableFuture<List<OpResult>> answer = new CompletableFuture<>();
-        MultiCallback callback = (code, path, context, results) -> {
-            if (code == Code.OK.intValue()) {
-                answer.complete(results);
-            } else {
-                answer.completeExceptionally(error(code, failed(operations, results)));
-            }
-        };
-        handle.multi(operations, callback, null);
-        return answer;
+    private Mono<List<OpResult>> multi(List<Op> operations) {
+        return send(reply -> {
+            MultiCallback callback =
+                    (code, path, context, results) -> complete(reply, code, failed(operations, results), () -> results);
+            handle.multi(operations, callback, null);
+        });
     }
 
     /**
@@ -272,15 +250,20 @@ final class Requests {
         return operations.get(0).getPath();
     }
 
-    private static <T> void complete(CompletableFuture<T> answer, int code, String path, Supplier<T> value) {
-        if (code == Code.OK.intValue()) {
-            answer.complete(value.get());
-        } else {
-            answer.completeExceptionally(error(code, path));
-        }
+    private static <T> Mono<T> send(Consumer<CompletableFuture<T>> request) {
+        Supplier<CompletableFuture<T>> sending = () -> {
+            CompletableFuture<T> reply = new CompletableFuture<>();
+            request.accept(reply);
+            return reply;
+        };
+        return Mono.fromFuture(sending, true);
     }
 
-    private static KeeperException error(int code, String path) {
-        return KeeperException.create(Code.get(code), path);
+    private static <T> void complete(CompletableFuture<T> reply, int code, String path, Supplier<T> value) {
+        if (code == Code.OK.intValue()) {
+            reply.complete(value.get());
+        } else {
+            reply.completeExceptionally(KeeperException.create(Code.get(code), path));
+        }
     }
 }

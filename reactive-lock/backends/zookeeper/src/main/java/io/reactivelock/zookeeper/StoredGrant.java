@@ -24,9 +24,8 @@ record StoredGrant(String lockName, LockQueue queue, long token, String text, in
 
     /** Reads the grant. Emits nothing for a free lock. Fails with a {@link NoNodeException} if no holder stays. */
     static Mono<StoredGrant> read(Requests requests, String lockName) {
-        return Mono.fromFuture(() -> requests.children(LockQueue.container(lockName)), true)
-                .onErrorComplete(NoNodeException.class)
-                .flatMap(children -> new QueueOrder(requests).of(lockName, children))
+        return new QueueOrder(requests)
+                .read(lockName)
                 .filter(queue -> !queue.nodes().isEmpty())
                 .flatMap(queue -> read(requests, lockName, queue))
                 .retryWhen(Retry.max(REPEATS)
@@ -39,10 +38,10 @@ record StoredGrant(String lockName, LockQueue queue, long token, String text, in
 
     private static Mono<StoredGrant> read(Requests requests, String lockName, LockQueue queue) {
         LockNode first = queue.nodes().get(0);
-        return Mono.fromFuture(requests.read(path(lockName, first), false), true)
+        return requests.read(first.path(lockName), false)
                 // A mark can be newer than the listing, which then lacks the raised token.
                 .flatMap(data -> new LockTokens(requests)
-                        .stored(lockName, new LockQueue(queue.nodes(), queue.raised() || data.isMarked()))
+                        .stored(lockName, queue.raised() || data.isMarked())
                         .map(raised -> new StoredGrant(
                                 lockName,
                                 queue,
@@ -61,20 +60,16 @@ record StoredGrant(String lockName, LockQueue queue, long token, String text, in
         return own ? Math.max(raised.token(), data.transaction()) : data.transaction();
     }
 
-    private static String path(String lockName, LockNode node) {
-        return LockQueue.container(lockName) + "/" + node.name();
-    }
-
     private LockNode node() {
         return queue.nodes().get(0);
     }
 
     String path() {
-        return path(lockName, node());
+        return node().path(lockName);
     }
 
     String standInPath() {
-        return path(lockName, node().standIn());
+        return node().standIn().path(lockName);
     }
 
     boolean isRevoked() {

@@ -7,7 +7,6 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -91,7 +90,7 @@ final class VacantContainers implements Watcher {
     void vacated(String container, LoneNode node) {
         Series unwatched = extend(container, node);
         if (unwatched != null) {
-            Mono.fromFuture(requests.watch(container, this), true)
+            requests.watch(container, this)
                     .subscribe(
                             stat -> watched(unwatched, stat),
                             e -> LOG.debug("Could not watch the container {}: {}", container, e.getMessage()));

@@ -8,9 +8,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.OpResult;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 
 /**
  * Combines concurrent writes to different locks in one transaction. A write is sent at once while few requests are in
@@ -40,11 +41,9 @@ final class WriteBatcher {
 
     /** A write in its two forms: as a request of its own, and as part of a transaction. */
     private record Write<T>(
-            Supplier<CompletableFuture<T>> alone,
-            Function<Transaction, Function<List<OpResult>, T>> together,
-            CompletableFuture<T> answer) {
+            Mono<T> alone, Function<Transaction, Function<List<OpResult>, T>> together, CompletableFuture<T> answer) {
         CompletableFuture<T> sendAlone() {
-            return alone.get().whenComplete(this::complete);
+            return alone.toFuture().whenComplete(this::complete);
         }
 
         Consumer<List<OpResult>> addTo(Transaction transaction) {
@@ -62,20 +61,24 @@ final class WriteBatcher {
     }
 
     /** Creates a sequential node. The container should exist, because a failure delays the whole batch. */
-    CompletableFuture<Created> createNode(String container, String prefix) {
-        return submit(container, () -> requests.createNode(prefix), batch -> batch.createNode(container, prefix));
+    Mono<Created> createNode(String container, String prefix) {
+        Mono<Created> alone = requests.create(prefix, "", CreateMode.EPHEMERAL_SEQUENTIAL);
+        return write(container, alone, batch -> batch.createNode(container, prefix));
     }
 
     /** Creates a container and its first node atomically. */
-    CompletableFuture<Created> createNodeIn(String container, String prefix) {
-        return submit(
-                container,
-                () -> requests.createNodeIn(container, prefix),
-                batch -> batch.createNodeIn(container, prefix));
+    Mono<Created> createNodeIn(String container, String prefix) {
+        return write(
+                container, requests.createNodeIn(container, prefix), batch -> batch.createNodeIn(container, prefix));
     }
 
-    CompletableFuture<Boolean> delete(String container, String path) {
-        return submit(container, () -> requests.delete(path), batch -> batch.delete(path));
+    Mono<Boolean> delete(String container, String path) {
+        return write(container, requests.delete(path, Requests.ANY_VERSION), batch -> batch.delete(path));
+    }
+
+    private <T> Mono<T> write(
+            String container, Mono<T> alone, Function<Transaction, Function<List<OpResult>, T>> together) {
+        return Mono.fromFuture(() -> submit(container, new Write<>(alone, together, new CompletableFuture<>())), true);
     }
 
     /** Sends the container's waiting write, so that an attempt does not find a lock held that was just released. */
@@ -84,11 +87,7 @@ final class WriteBatcher {
     }
 
     /** Sends outside the monitor, because a closed handle runs callbacks on the calling thread. */
-    private <T> CompletableFuture<T> submit(
-            String container,
-            Supplier<CompletableFuture<T>> alone,
-            Function<Transaction, Function<List<OpResult>, T>> together) {
-        Write<T> write = new Write<>(alone, together, new CompletableFuture<>());
+    private <T> CompletableFuture<T> submit(String container, Write<T> write) {
         List<Write<?>> earlier;
         List<Write<?>> due;
         synchronized (this) {
@@ -136,7 +135,7 @@ final class WriteBatcher {
         Transaction transaction = requests.transaction();
         List<Consumer<List<OpResult>>> receivers =
                 batch.stream().map(write -> write.addTo(transaction)).toList();
-        return requests.tryCommit(transaction).whenComplete((committed, error) -> {
+        return requests.tryCommit(transaction).toFuture().whenComplete((committed, error) -> {
             if (error != null) {
                 batch.forEach(write -> write.answer.completeExceptionally(error));
             } else if (committed.isPresent()) {

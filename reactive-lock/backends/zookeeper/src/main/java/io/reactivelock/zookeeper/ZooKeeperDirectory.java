@@ -8,6 +8,7 @@ import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import io.reactivelock.zookeeper.ZooKeeperLockBackend.Connector;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import org.apache.zookeeper.KeeperException.NodeExistsException;
 import org.apache.zookeeper.KeeperException.SessionExpiredException;
 import org.apache.zookeeper.data.ACL;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -32,27 +34,42 @@ import reactor.core.scheduler.Schedulers;
  * lease, whether the operator closes, crashes or runs on. (O3)
  */
 final class ZooKeeperDirectory implements LockDirectory, LockListing {
+    /**
+     * The longest timeout that any backend requests. The servers cut it to their {@code maxSessionTimeout}. Nodes do
+     * not record their lease time, so that timeout is the only bound for the leases of all clients.
+     */
+    static final Duration LONGEST_TIMEOUT = Duration.ofDays(1);
+
     private static final int READS_AT_ONCE = 8;
 
-    private final Callable<LongestSession> open;
-    private final Sessions<LongestSession> sessions;
+    private final Callable<Session> open;
+    private final CurrentSession<Session> sessions;
     private final LockNames names = new LockNames();
 
     ZooKeeperDirectory(Connector connector, Duration patience, List<ACL> acl) {
-        open = () -> new LongestSession(connector, patience, acl);
-        sessions = new Sessions<>(open);
+        open = () -> openLongest(connector, patience, acl);
+        sessions = new CurrentSession<>(open, Session::isOver, Session::close);
     }
 
-    private <T> Mono<T> call(String what, Function<LongestSession, Mono<T>> request) {
-        return sessions.get()
-                .flatMap(LongestSession::synced)
-                .flatMap(request)
-                .onErrorStop() // G11
-                .onErrorMap(NoNodeException.class, e -> changesHands(what, e))
-                // These sessions have no leases, and also end if a server stays silent.
-                .onErrorMap(SessionExpiredException.class, e -> noReply(what, e))
-                .onErrorMap(error -> ZooKeeperErrors.of(what, error))
-                .publishOn(Schedulers.parallel());
+    /** Gives up without a first reply in time. The handle would wait for a silent server for its share of a day. */
+    private static Session openLongest(Connector connector, Duration patience, List<ACL> acl) throws IOException {
+        Session session = new Session(connector, LONGEST_TIMEOUT, acl);
+        Disposable connecting = Mono.delay(patience)
+                .filter(due -> session.handle.getSessionId() == 0)
+                .subscribe(due -> session.abandon());
+        session.listen(event -> {}, connecting::dispose);
+        return session;
+    }
+
+    private <T> Mono<T> call(String what, Function<Session, Mono<T>> request) {
+        return sessions.call(
+                what,
+                session -> session.requests
+                        .catchUp()
+                        .flatMap(synced -> request.apply(session))
+                        .onErrorMap(NoNodeException.class, e -> changesHands(what, e))
+                        // These sessions have no leases, and also end if a server stays silent.
+                        .onErrorMap(SessionExpiredException.class, e -> noReply(what, e)));
     }
 
     private static LockBackendException noReply(String what, SessionExpiredException cause) {
@@ -68,8 +85,9 @@ final class ZooKeeperDirectory implements LockDirectory, LockListing {
         return call(name, session -> inspect(session, name));
     }
 
-    private static Mono<ListedLock> inspect(LongestSession session, String name) {
-        return StoredGrant.read(session.requests(), name).map(grant -> grant.listed(session.longestLease()));
+    private static Mono<ListedLock> inspect(Session session, String name) {
+        return StoredGrant.read(session.requests, name)
+                .map(grant -> grant.listed(EarliestExpiry.longestLease(session.timeout())));
     }
 
     @Override
@@ -90,7 +108,7 @@ final class ZooKeeperDirectory implements LockDirectory, LockListing {
     }
 
     /** Omits a lock with a foreign node or without a lasting holder, so that it does not hide all other locks. */
-    private static Mono<ListedLock> listed(LongestSession session, String name) {
+    private static Mono<ListedLock> listed(Session session, String name) {
         return inspect(session, name)
                 .onErrorComplete(e -> e instanceof LockBackendException || e instanceof NoNodeException);
     }
@@ -100,32 +118,29 @@ final class ZooKeeperDirectory implements LockDirectory, LockListing {
         return call(name, session -> revoke(session, name, hold));
     }
 
-    private Mono<Boolean> revoke(LongestSession session, String name, ListedHold hold) {
-        return StoredGrant.read(session.requests(), name)
+    private Mono<Boolean> revoke(Session session, String name, ListedHold hold) {
+        return StoredGrant.read(session.requests, name)
                 .filter(grant -> grant.is(hold))
                 .flatMap(grant -> grant.isRevoked()
                         ? Mono.just(true)
                         : replace(grant)
                                 .flatMap(replaced -> replaced
                                         ? Mono.just(true)
-                                        : session.synced().then(revoke(session, name, hold))))
+                                        : session.requests.catchUp().then(revoke(session, name, hold))))
                 .defaultIfEmpty(false);
     }
 
     /** Emits false if the node is gone, or a token was raised since the read. */
     private Mono<Boolean> replace(StoredGrant grant) {
         // Closing the session would free the lock, so every outcome abandons it.
-        return Mono.using(open, keeper -> keeper.synced().then(replace(keeper, grant)), LongestSession::abandon)
+        return Mono.using(open, keeper -> replace(keeper.requests, grant), Session::abandon)
                 .subscribeOn(Schedulers.boundedElastic());
     }
 
-    private static Mono<Boolean> replace(LongestSession keeper, StoredGrant grant) {
+    private static Mono<Boolean> replace(Requests keeper, StoredGrant grant) {
         String token = LockQueue.token(grant.lockName());
-        return Mono.fromFuture(
-                        () -> keeper.requests()
-                                .replace(grant.path(), grant.standInPath(), grant.text(), token, grant.tokenVersion()),
-                        true)
-                .thenReturn(true)
+        return keeper.catchUp()
+                .then(keeper.replace(grant.path(), grant.standInPath(), grant.text(), token, grant.tokenVersion()))
                 .onErrorReturn(ZooKeeperDirectory::isOutdated, false);
     }
 
@@ -139,9 +154,10 @@ final class ZooKeeperDirectory implements LockDirectory, LockListing {
     public Mono<Void> release(String name, ListedHold hold) {
         return call(
                 name,
-                session -> StoredGrant.read(session.requests(), name)
+                session -> StoredGrant.read(session.requests, name)
                         .filter(grant -> grant.isRevoked() && grant.is(hold))
-                        .flatMap(grant -> Mono.fromFuture(session.requests().delete(grant.path()), true)
+                        .flatMap(grant -> session.requests
+                                .delete(grant.path(), Requests.ANY_VERSION)
                                 .onErrorComplete(NoNodeException.class))
                         .then());
     }

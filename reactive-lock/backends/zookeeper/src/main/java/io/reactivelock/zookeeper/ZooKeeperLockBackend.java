@@ -28,7 +28,6 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * A lock backend for Apache ZooKeeper 3.7 or newer.
@@ -52,16 +51,16 @@ import reactor.core.scheduler.Schedulers;
 public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossSignals {
     private static final Duration DEFAULT_SESSION_TIMEOUT = Duration.ofSeconds(40);
     private static final Duration MIN_SESSION_TIMEOUT = Duration.ofSeconds(1);
-    private static final Duration MAX_SESSION_TIMEOUT = LongestSession.TIMEOUT;
+    private static final Duration MAX_SESSION_TIMEOUT = ZooKeeperDirectory.LONGEST_TIMEOUT;
     private static final Duration MILLISECOND = Duration.ofMillis(1);
 
     private final Connector connector;
     private final Duration sessionTimeout;
     private final List<ACL> acl;
     private final LeaseTimes leaseTimes;
-    private final Listeners<WaitSignal> signals = new Listeners<>();
-    private final Listeners<Holder> losses = new Listeners<>();
-    private final Sessions<OpenSession> sessions;
+    private final SignalSubscribers<WaitSignal> signals = new SignalSubscribers<>();
+    private final SignalSubscribers<Holder> losses = new SignalSubscribers<>();
+    private final CurrentSession<LockSession> sessions;
     private final LockNotes notes;
     private final ZooKeeperDirectory directory;
 
@@ -83,8 +82,11 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
         this.connector = connector;
         this.sessionTimeout = sessionTimeout;
         this.acl = acl;
-        leaseTimes = new LeaseTimes(MILLISECOND, SessionLife.longestLease(sessionTimeout), MILLISECOND);
-        sessions = new Sessions<>(() -> new OpenSession(connector, sessionTimeout, acl, signals, losses));
+        leaseTimes = new LeaseTimes(MILLISECOND, EarliestExpiry.longestLease(sessionTimeout), MILLISECOND);
+        sessions = new CurrentSession<>(
+                () -> new LockSession(connector, sessionTimeout, acl, signals, losses),
+                LockSession::isOver,
+                LockSession::close);
         notes = new ZooKeeperNotes(sessions);
         directory = new ZooKeeperDirectory(connector, sessionTimeout, acl);
     }
@@ -154,7 +156,7 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
         // The client may learn of a dead connection or session only by this request. The holder identifies the repeat.
         // A node is gone with its session, but can outlive a connection. (A12, A13)
-        Mono<AttemptResult> once = call(command.name(), locks -> locks.tryAcquire(command));
+        Mono<AttemptResult> once = call(command.name(), places -> places.tryAcquire(command));
         Mono<AttemptResult> attempt =
                 once.onErrorResume(failure -> failure.getCause() instanceof SessionExpiredException, expired -> once);
         return attempt.onErrorResume(
@@ -164,34 +166,28 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
-        return call(command.name(), locks -> locks.enqueue(command, checkInterval));
+        return call(command.name(), places -> places.ask(command, checkInterval));
     }
 
     @Override
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
         return renewals.isEmpty()
                 ? Flux.empty()
-                : call(renewals.get(0).name(), locks -> locks.renew(renewals).collectList())
-                        .flatMapIterable(results -> results);
+                : call(renewals.get(0).name(), places -> places.renew(renewals)).flatMapIterable(results -> results);
     }
 
     @Override
     public Mono<Boolean> release(String name, Holder holder) {
-        return call(name, locks -> locks.release(name, holder));
+        return call(name, places -> places.release(name, holder));
     }
 
     @Override
     public Mono<Void> leave(String name, Holder holder) {
-        return call(name, locks -> locks.leave(name, holder));
+        return call(name, places -> places.leave(name, holder));
     }
 
-    /** Runs a request, and emits its result outside ZooKeeper's event thread, which delivers all replies. */
-    private <T> Mono<T> call(String what, Function<LockSession, Mono<T>> request) {
-        return sessions.get()
-                .map(OpenSession::locks)
-                .flatMap(request)
-                .onErrorMap(error -> ZooKeeperErrors.of(what, error))
-                .publishOn(Schedulers.parallel());
+    private <T> Mono<T> call(String lockName, Function<Places, Mono<T>> request) {
+        return sessions.call(lockName, locks -> request.apply(locks.places));
     }
 
     @Override
@@ -236,7 +232,7 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
 
     @Override
     public Mono<Void> ping() {
-        return call("ping", LockSession::ping);
+        return sessions.call("ping", locks -> locks.session.requests.catchUp().then());
     }
 
     /** Ends the sessions. Unreleased leases last until their lease time ends. */

@@ -14,7 +14,6 @@ import org.apache.zookeeper.KeeperException.NoNodeException;
 import org.apache.zookeeper.KeeperException.NodeExistsException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * Stores notes in persistent nodes, because a note outlives its client. ZooKeeper does not expire such nodes. Each new
@@ -24,19 +23,14 @@ final class ZooKeeperNotes implements LockNotes {
     /** The number of other notes that a new note checks. */
     private static final int TIDIED = 2;
 
-    private final Sessions<OpenSession> sessions;
+    private final CurrentSession<LockSession> sessions;
 
-    ZooKeeperNotes(Sessions<OpenSession> sessions) {
+    ZooKeeperNotes(CurrentSession<LockSession> sessions) {
         this.sessions = sessions;
     }
 
     private <T> Mono<T> call(String name, Function<Requests, Mono<T>> request) {
-        return sessions.get()
-                .map(OpenSession::requests)
-                .flatMap(request)
-                .onErrorStop() // G11: a malformed note is not an absent note
-                .onErrorMap(error -> ZooKeeperErrors.of(name, error))
-                .publishOn(Schedulers.parallel());
+        return sessions.call(name, locks -> request.apply(locks.session.requests));
     }
 
     @Override
@@ -50,14 +44,14 @@ final class ZooKeeperNotes implements LockNotes {
     }
 
     private static Mono<StoredNote> stored(Requests requests, NotePath path) {
-        return Mono.fromFuture(() -> requests.read(path.node(), false), true)
+        return requests.read(path.node(), false)
                 .map(data -> StoredNote.of(path, data))
                 .onErrorResume(NoNodeException.class, none -> Mono.empty());
     }
 
     /** Emits whether the note is unexpired. Writes to the container to learn the servers' time. */
     private static Mono<Boolean> lasts(Requests requests, NotePath path, StoredNote note) {
-        return Mono.fromFuture(() -> requests.write(path.container(), "", Requests.ANY_VERSION), true)
+        return requests.write(path.container(), "", Requests.ANY_VERSION)
                 .map(stat -> stat.getMtime() < note.keptUntil());
     }
 
@@ -80,37 +74,27 @@ final class ZooKeeperNotes implements LockNotes {
     }
 
     private static Mono<Boolean> replace(Requests requests, NotePath path, StoredNote last, StoredNote note) {
-        return Mono.fromFuture(
-                        () -> requests.write(path.node(), note.after(last).text(), last.version()), true)
+        return requests.write(path.node(), note.after(last).text(), last.version())
                 .map(written -> true)
                 .onErrorResume(NoNodeException.class, removed -> create(requests, path, note));
     }
 
     private static Mono<Boolean> create(Requests requests, NotePath path, StoredNote note) {
-        return Mono.fromFuture(() -> requests.create(path.node(), note.text(), CreateMode.PERSISTENT), true)
-                .onErrorResume(
-                        NoNodeException.class,
-                        first -> created(requests, LockQueue.ROOT, CreateMode.PERSISTENT)
-                                .then(created(requests, path.container(), CreateMode.CONTAINER))
-                                .then(Mono.fromFuture(
-                                        () -> requests.create(path.node(), note.text(), CreateMode.PERSISTENT), true)))
+        Mono<Requests.Created> create = requests.create(path.node(), note.text(), CreateMode.PERSISTENT);
+        Mono<Void> createParents = requests.createIfMissing(LockQueue.ROOT, CreateMode.PERSISTENT)
+                .then(requests.createIfMissing(path.container(), CreateMode.CONTAINER));
+        return create.onErrorResume(NoNodeException.class, first -> createParents.then(create))
                 .flatMap(created -> tidy(requests, path).thenReturn(true));
-    }
-
-    private static Mono<Void> created(Requests requests, String path, CreateMode mode) {
-        return Mono.fromFuture(() -> requests.create(path, "", mode), true)
-                .onErrorComplete(NodeExistsException.class)
-                .then();
     }
 
     /** Deletes a few expired notes. Failures are ignored, because the new note is already stored. */
     private static Mono<Void> tidy(Requests requests, NotePath path) {
-        return Mono.fromFuture(() -> requests.children(path.container()), true)
+        return requests.children(path.container())
                 .flatMapMany(children -> Flux.fromIterable(some(children.names())))
                 .map(path::sibling)
                 .concatMap(other -> stored(requests, other)
                         .filterWhen(note -> lasts(requests, other, note).map(stays -> !stays))
-                        .flatMap(over -> Mono.fromFuture(() -> requests.delete(other.node(), over.version()), true)))
+                        .flatMap(over -> requests.delete(other.node(), over.version())))
                 .onErrorComplete()
                 .then();
     }

@@ -9,7 +9,7 @@
  *
  * <p>A lock is a container with one ephemeral, sequential node per holder or waiter. The first node holds the lock. A
  * release deletes it, which grants the lock to the next node in the same step. Fencing tokens rise in the order of the
- * nodes.
+ * nodes. To read the code, start with the table at the top of {@code Place}.
  */
 @NullMarked
 package io.reactivelock.zookeeper;

@@ -1,29 +1,228 @@
 package io.reactivelock.zookeeper;
 
-import static io.reactivelock.zookeeper.ZooKeeperFixture.command;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.call;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
+import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.atomic.AtomicBoolean;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.AttemptResult.Busy;
+import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.WaitSignal;
+import io.reactivelock.spi.WaitSignal.HandOff;
+import io.reactivelock.spi.WaitSignal.Turn;
+import io.reactivelock.testservers.TcpFaults;
+import io.reactivelock.testservers.TcpFaults.Cut;
+import io.reactivelock.testservers.TcpProxy;
+import java.io.File;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
 
+/** Tests the table of {@link Place}. A proxy holds or drops replies, so that events arrive in a chosen order. */
 class PlaceTest {
+    private static final Duration SESSION = Duration.ofMinutes(20);
+    private static final Duration LEASE = Duration.ofMinutes(10);
+    private static final long HIGH_TOKEN = 1L << 60;
+
+    private static StandaloneServer server;
+
+    private final String name = "place:" + holder();
+    private final List<String> sent = new CopyOnWriteArrayList<>();
+    private final AtomicReference<Runnable> beforeNextSession = new AtomicReference<>(() -> {});
+    private final TcpProxy proxy = TcpProxy.to(StandaloneServer.HOST, server.port());
+    private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create((timeout, watcher) -> {
+                beforeNextSession.getAndSet(() -> {}).run();
+                return new RecordingHandle(proxy.host() + ":" + proxy.port(), timeout, watcher, sent::add, () -> {});
+            })
+            .sessionTimeout(SESSION);
+    private final ZooKeeperLockBackend other = direct();
+
+    @BeforeAll
+    static void start(@TempDir File directory) throws Exception {
+        server = new StandaloneServer(directory);
+    }
+
+    /** Creates the lock's container, and opens the backend's session. */
+    @BeforeEach
+    void open() {
+        release(other, enqueue(other, 0));
+        backend.ping().block(PATIENCE);
+    }
+
+    @AfterEach
+    void close() {
+        proxy.heal();
+        Mono.when(backend.close(), other.close()).block(PATIENCE);
+        proxy.close();
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        server.stop();
+    }
+
+    @Test
+    @DisplayName("F3: the deletion of its predecessor hands the lock to a waiter, with one write and no read")
+    void handsOffTheLockWhenThePredecessorIsDeleted() {
+        AcquireCommand first = enqueue(other, 0);
+        AcquireCommand waiter = enqueue(backend, 0);
+        Mono<WaitSignal> signal = nextSignal();
+        sent.clear();
+
+        release(other, first);
+
+        assertThat(get(signal))
+                .isInstanceOfSatisfying(
+                        HandOff.class, handOff -> assertThat(handOff.holder()).isEqualTo(waiter.holder()));
+        assertThat(sent).containsExactly("multi");
+    }
+
+    @Test
+    @DisplayName("B1: no hand-off follows a granted attempt, because its claim time would shorten the lease")
+    void signalsNoHandOffAfterAGrant() {
+        AcquireCommand first = enqueue(other, 0);
+        AcquireCommand second = enqueue(other, 1);
+        AcquireCommand waiter = enqueue(backend, 0);
+        Mono<WaitSignal> signal = nextSignal();
+        proxy.holdReplies();
+        other.leave(name, second.holder()).block(PATIENCE);
+        release(other, first);
+
+        Mono<AttemptResult> attempt = started(backend.enqueue(waiter, PATIENCE));
+        proxy.releaseReplies();
+
+        assertThat(get(attempt)).isInstanceOf(Granted.class);
+        AcquireCommand next = enqueue(backend, 1);
+        release(backend, waiter);
+        assertThat(get(signal)).isEqualTo(new Turn(next.holder()));
+    }
+
+    @Test
+    @DisplayName("D1: a waiter notices a token that a closing holder raised between the waiter's read and its watch")
+    void noticesATokenRaisedBeforeTheWatch() {
+        AcquireCommand first = enqueue(other, 0);
+        ZooKeeperLockBackend closing = direct();
+        AcquireCommand raising = enqueue(closing, HIGH_TOKEN);
+        release(other, first);
+        beforeNextSession.set(
+                () -> { // the session of the waiters
+                    get(closing.enqueue(raising, PATIENCE));
+                    closing.close().block(PATIENCE);
+                });
+        AcquireCommand waiter = enqueue(backend, 0);
+        Mono<WaitSignal> signal = nextSignal();
+
+        release(other, raising);
+
+        assertThat(get(signal)).isEqualTo(new Turn(waiter.holder()));
+        assertThat(token(get(backend.enqueue(waiter, PATIENCE)))).isGreaterThan(HIGH_TOKEN + 1);
+    }
+
     @Test
     @DisplayName("A1: a leaving waiter searches for its node only after its create has ended, even without a reply")
     void searchesForItsNodeOnlyAfterTheCreateHasEnded() {
-        AtomicBoolean looked = new AtomicBoolean();
-        Place place = new Place(command("a", holder()), own -> Mono.fromSupplier(() -> looked.getAndSet(true)));
-        Sinks.One<LockQueue> answer = Sinks.one();
-        place.entry(again -> answer.asMono()).subscribe(queue -> {}, lost -> {});
+        AcquireCommand waiter = request(0);
+        proxy.connections().forEach(TcpFaults::swallowReplies);
+        backend.enqueue(waiter, PATIENCE).onErrorComplete().subscribe();
 
-        place.remove().subscribe();
-        assertThat(looked).isFalse();
+        Mono<Void> left = started(backend.leave(name, waiter.holder()));
 
-        answer.tryEmitError(new IllegalStateException("the connection was lost"));
-        assertThat(looked).isTrue();
-        place.end();
+        assertThat(sent).containsExactly("create", "children");
+        await("the node exists", () -> nodes().size() == 1);
+        proxy.cut(Cut.RESET);
+        left.block(PATIENCE);
+        assertThat(nodes()).isEmpty();
+    }
+
+    @Test
+    @DisplayName("A2: an attempt of a leaving holder waits for the deletion, and then gets a new node")
+    void entersAgainAfterLeaving() {
+        AcquireCommand holder = request(0);
+        long first = token(get(backend.enqueue(holder, PATIENCE)));
+        proxy.holdReplies();
+        Mono<Boolean> released = started(backend.release(name, holder.holder()));
+
+        Mono<AttemptResult> again = started(backend.enqueue(holder, PATIENCE));
+        proxy.releaseReplies();
+
+        assertThat(get(released)).isTrue();
+        assertThat(token(get(again))).isGreaterThan(first);
+        assertThat(nodes()).hasSize(1);
+    }
+
+    @Test
+    @DisplayName("A4: a try that is refused after a lost reply leaves no node in the queue")
+    void leavesTheQueueAfterARepeatedTry() {
+        enqueue(other, 0);
+        AcquireCommand trying = request(0);
+        proxy.connections().forEach(TcpFaults::swallowReplies);
+        Mono<AttemptResult> lost = started(backend.enqueue(trying, PATIENCE).onErrorComplete());
+        await("the node exists", () -> nodes().size() == 2);
+        proxy.cut(Cut.RESET);
+        lost.block(PATIENCE);
+
+        assertThat(get(backend.tryAcquire(trying))).isInstanceOf(Busy.class);
+
+        assertThat(nodes()).hasSize(1);
+    }
+
+    @Test
+    @DisplayName("F1: a waiter that finds its node deleted at its turn is woken, and enters the queue again")
+    void wakesAWaiterThatHasLostItsNode() {
+        AcquireCommand first = enqueue(other, 0);
+        AcquireCommand waiter = enqueue(backend, 0);
+        Mono<WaitSignal> signal = nextSignal();
+        other.leave(name, waiter.holder()).block(PATIENCE);
+
+        release(other, first);
+
+        assertThat(get(signal)).isEqualTo(new Turn(waiter.holder()));
+        assertThat(get(backend.enqueue(waiter, PATIENCE))).isInstanceOf(Granted.class);
+    }
+
+    private static ZooKeeperLockBackend direct() {
+        return ZooKeeperLockBackend.create(server.address()).sessionTimeout(SESSION);
+    }
+
+    private AcquireCommand request(long tokenAbove) {
+        return new AcquireCommand(name, holder(), LEASE, tokenAbove, 1);
+    }
+
+    /** Adds a new holder to the queue. With a token floor, a waiter gets a turn instead of a hand-off. */
+    private AcquireCommand enqueue(ZooKeeperLockBackend client, long tokenAbove) {
+        AcquireCommand command = request(tokenAbove);
+        get(client.enqueue(command, PATIENCE));
+        return command;
+    }
+
+    private void release(ZooKeeperLockBackend client, AcquireCommand command) {
+        assertThat(get(client.release(name, command.holder()))).isTrue();
+    }
+
+    private Mono<WaitSignal> nextSignal() {
+        return started(backend.signals().skip(1).next()); // the first signal is a recheck
+    }
+
+    private static <T> Mono<T> started(Mono<T> call) {
+        return Mono.fromFuture(call.toFuture());
+    }
+
+    private List<String> nodes() {
+        return call(() -> server.server.getZKDatabase().getChildren(LockQueue.container(name), null, null));
     }
 }

@@ -128,7 +128,7 @@ class ZooKeeperContainerTest {
         ZooKeeper handle = new ZooKeeper(standalone.address(), (int) PATIENCE.toMillis(), event -> {});
         try {
             Requests requests = new Requests(handle, ZooDefs.Ids.OPEN_ACL_UNSAFE);
-            Requests.Children listed = get(Mono.fromFuture(requests.children(LockQueue.container(name))));
+            Requests.Children listed = get(requests.children(LockQueue.container(name)));
 
             assertThat(get(directory.revoke(name, hold))).isTrue();
 
@@ -144,7 +144,7 @@ class ZooKeeperContainerTest {
     void deletesOlderContainersUnlessInUse() {
         get(useOnce(name));
         get(backend.tryAcquire(request(name)));
-        int names = CreatedContainers.KEPT + 20;
+        int names = QueueRequests.KEPT_CONTAINERS + 20;
 
         Flux.range(0, names).flatMap(i -> useOnce(name + i)).blockLast(PATIENCE);
         backend.ping().block(PATIENCE);
@@ -152,7 +152,7 @@ class ZooKeeperContainerTest {
         assertThat(get(Flux.range(0, names)
                         .filter(i -> container(name + i) != null)
                         .count()))
-                .isEqualTo(CreatedContainers.KEPT);
+                .isEqualTo(QueueRequests.KEPT_CONTAINERS);
         assertThat(get(backend.tryAcquire(request(name)))).isInstanceOf(Busy.class);
     }
 

@@ -12,23 +12,28 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Sends the heartbeats that {@link SessionLife} needs, and leaves a server that does not answer them. ZooKeeper's
+ * Sends the heartbeats that {@link EarliestExpiry} needs, and leaves a server that does not answer them. ZooKeeper's
  * client alone would wait for two thirds of the session timeout, and leases would expire meanwhile.
  */
-final class SessionHeartbeat {
+final class Heartbeat {
+    private static final int BEATS_PER_TIMEOUT = 10;
+
+    /** Lets a long session notice a silent server as early as a default session. */
+    private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(4);
+
     /** Counted in heartbeats, so that a pause of this JVM does not look like a silent server. */
     private static final Duration SILENCE = Duration.ofSeconds(8);
 
-    private static final Logger LOG = Loggers.getLogger(SessionHeartbeat.class);
+    private static final Logger LOG = Loggers.getLogger(Heartbeat.class);
 
     private final ZooKeeper handle;
-    private final SessionLife life;
+    private final EarliestExpiry expiry;
     private final Duration requestedTimeout;
     private final AtomicInteger unanswered = new AtomicInteger();
 
-    SessionHeartbeat(ZooKeeper handle, SessionLife life, Duration requestedTimeout) {
+    Heartbeat(ZooKeeper handle, EarliestExpiry expiry, Duration requestedTimeout) {
         this.handle = handle;
-        this.life = life;
+        this.expiry = expiry;
         this.requestedTimeout = requestedTimeout;
     }
 
@@ -39,13 +44,11 @@ final class SessionHeartbeat {
                 .subscribe(due -> beat());
     }
 
-    private Duration timeout() {
-        int agreed = handle.getSessionTimeout();
-        return agreed > 0 ? Duration.ofMillis(agreed) : requestedTimeout;
-    }
-
     private Duration interval() {
-        return SessionLife.heartbeat(timeout());
+        int negotiated = handle.getSessionTimeout();
+        Duration share =
+                (negotiated > 0 ? Duration.ofMillis(negotiated) : requestedTimeout).dividedBy(BEATS_PER_TIMEOUT);
+        return share.compareTo(LONGEST_INTERVAL) < 0 ? share : LONGEST_INTERVAL;
     }
 
     /** The handle notices the closed socket with the next heartbeat, and continues the session on a new connection. */
@@ -72,7 +75,7 @@ final class SessionHeartbeat {
     }
 
     private void beat() {
-        long sentAt = life.now();
+        long sentAt = expiry.now();
         unanswered.incrementAndGet();
         handle.exists(
                 "/",
@@ -80,9 +83,9 @@ final class SessionHeartbeat {
                 (code, path, context, stat) -> {
                     unanswered.set(0);
                     if (code == Code.OK.intValue()) {
-                        life.answered(sentAt, timeout());
+                        expiry.answered(sentAt);
                     } else if (handle.getSessionId() == 0) {
-                        life.begins(sentAt);
+                        expiry.begins(sentAt);
                     }
                 },
                 null);

@@ -6,25 +6,25 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class SessionLifeTest {
+class EarliestExpiryTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
     @Test
     @DisplayName("H3: the session timeout counts from the newest request that has certainly reached the leader")
     void countsFromTheNewestRequestKnownToTheLeader() {
-        SessionLife life = new SessionLife();
-        long begin = life.now();
-        life.begins(begin);
-        assertThat(life.keptUntil(begin + seconds(3), TIMEOUT)).isEqualTo(begin + seconds(40));
+        EarliestExpiry expiry = new EarliestExpiry(() -> TIMEOUT);
+        long begin = expiry.now();
+        expiry.begins(begin);
+        assertThat(expiry.keptUntil(begin + seconds(3))).isEqualTo(begin + seconds(40));
 
-        life.answered(begin + seconds(4), TIMEOUT);
-        life.answered(begin + seconds(8), TIMEOUT);
+        expiry.answered(begin + seconds(4));
+        expiry.answered(begin + seconds(8));
 
         // with two ticks of 20 s, the last ping of the leader may be 10 s old
-        assertThat(life.keptUntil(begin + seconds(9), TIMEOUT)).isEqualTo(begin + seconds(40));
-        assertThat(life.keptUntil(begin + seconds(13), TIMEOUT)).isEqualTo(begin + seconds(43));
+        assertThat(expiry.keptUntil(begin + seconds(9))).isEqualTo(begin + seconds(40));
+        assertThat(expiry.keptUntil(begin + seconds(13))).isEqualTo(begin + seconds(43));
         // a paused client has sent no newer heartbeat
-        assertThat(life.keptUntil(begin + seconds(47), TIMEOUT)).isEqualTo(begin + seconds(48));
+        assertThat(expiry.keptUntil(begin + seconds(47))).isEqualTo(begin + seconds(48));
     }
 
     @Test
@@ -40,18 +40,18 @@ class SessionLifeTest {
     }
 
     private static void compareWithLeader(int pingInterval, int phase, int beatInterval) {
-        SessionLife life = new SessionLife();
-        life.begins(0);
+        EarliestExpiry expiry = new EarliestExpiry(() -> TIMEOUT);
+        expiry.begins(0);
         int touched = 0;
         boolean unreported = false;
         for (int second = 0; second < 60; second++) {
-            long kept = life.keptUntil(seconds(second), TIMEOUT);
+            long kept = expiry.keptUntil(seconds(second));
             assertThat(kept).isLessThanOrEqualTo(seconds(touched + 40L));
             if (beatInterval <= 5) {
                 assertThat(kept).isGreaterThanOrEqualTo(seconds(second + 30L));
             }
             if (second % beatInterval == 0) {
-                life.answered(seconds(second), TIMEOUT);
+                expiry.answered(seconds(second));
                 unreported = true;
             }
             if (unreported && second % pingInterval == phase) {

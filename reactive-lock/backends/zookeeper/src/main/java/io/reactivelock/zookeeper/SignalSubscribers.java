@@ -12,7 +12,7 @@ import reactor.core.scheduler.Schedulers;
  *
  * @param <T> the type of the signals
  */
-final class Listeners<T> {
+final class SignalSubscribers<T> {
     private final List<FluxSink<T>> sinks = new CopyOnWriteArrayList<>();
 
     /**
@@ -29,7 +29,7 @@ final class Listeners<T> {
                 .publishOn(Schedulers.parallel());
     }
 
-    void tell(T signal) {
+    void emit(T signal) {
         sinks.forEach(sink -> sink.next(signal));
     }
 }

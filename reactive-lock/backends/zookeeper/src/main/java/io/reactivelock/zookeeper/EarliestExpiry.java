@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
@@ -25,25 +26,15 @@ import reactor.core.scheduler.Schedulers;
  *
  * <p>An answered read proves nothing, because a server that is cut off from the leader keeps answering for a few ticks.
  */
-final class SessionLife {
-    /** The minimum number of heartbeats per session timeout. */
-    private static final int BEATS = 10;
-
-    /** Lets a long session notice a silent server as early as a default session. */
-    private static final Duration LONGEST_HEARTBEAT = Duration.ofSeconds(4);
-
+final class EarliestExpiry {
     /** The leader knows of a request after the session timeout divided by this number. */
     private static final int TOLD = 4;
 
     /** Heartbeats are regular if their distance is at most the session timeout divided by this number. */
     private static final int REGULAR = 8;
 
-    /** Three quarters of the timeout remain for a lease, because the leader can learn of a request a quarter late. */
-    private static final int KEPT_NUMERATOR = 3;
-
-    private static final int KEPT_DENOMINATOR = 4;
-
     private final Scheduler scheduler = Schedulers.parallel();
+    private final Supplier<Duration> sessionTimeout;
 
     /** The send time of the newest request that the leader is certain to know of. Guarded by this. */
     private long known = now();
@@ -51,23 +42,26 @@ final class SessionLife {
     /** The send times of later answered requests, in order. Guarded by this. */
     private final Deque<Long> later = new ArrayDeque<>();
 
-    /** Returns the longest lease that a session with this timeout keeps through any server failure. */
-    static Duration longestLease(Duration sessionTimeout) {
-        return Duration.ofNanos(sessionTimeout.toNanos() * KEPT_NUMERATOR / KEPT_DENOMINATOR);
+    EarliestExpiry(Supplier<Duration> sessionTimeout) {
+        this.sessionTimeout = sessionTimeout;
     }
 
-    static Duration heartbeat(Duration sessionTimeout) {
-        Duration share = sessionTimeout.dividedBy(BEATS);
-        return share.compareTo(LONGEST_HEARTBEAT) < 0 ? share : LONGEST_HEARTBEAT;
+    /** Returns the longest lease that a session keeps through any failure: the leader can learn of a request late. */
+    static Duration longestLease(Duration sessionTimeout) {
+        return sessionTimeout.minusNanos(sessionTimeout.toNanos() / TOLD);
+    }
+
+    Duration longestLease() {
+        return longestLease(sessionTimeout.get());
     }
 
     long now() {
         return scheduler.now(TimeUnit.NANOSECONDS);
     }
 
-    synchronized void answered(long sentAt, Duration timeout) {
+    synchronized void answered(long sentAt) {
         later.addLast(sentAt);
-        while (sentAt - later.getFirst() > 2 * timeout.toNanos()) {
+        while (sentAt - later.getFirst() > 2 * sessionTimeout.get().toNanos()) {
             later.removeFirst(); // bounds the list while there are no writes
         }
     }
@@ -77,18 +71,24 @@ final class SessionLife {
         known = notBefore;
     }
 
+    /** Returns how long the servers are certain to keep a node, from an attempt on and up to the lease time. */
+    Duration kept(Duration leaseTime, long askedAt, long confirmedAt) {
+        long nanos = keptUntil(confirmedAt) - askedAt;
+        return nanos < leaseTime.toNanos() ? Duration.ofNanos(Math.max(0, nanos)) : leaseTime;
+    }
+
     /**
      * Returns the earliest time at which the session can expire.
      *
      * @param writtenAt the send time of a write that a quorum has confirmed
-     * @param timeout the negotiated session timeout
      */
-    synchronized long keptUntil(long writtenAt, Duration timeout) {
-        long told = writtenAt - timeout.toNanos() / TOLD;
+    synchronized long keptUntil(long writtenAt) {
+        long timeout = sessionTimeout.get().toNanos();
+        long told = writtenAt - timeout / TOLD;
         while (!later.isEmpty() && later.getFirst() - told <= 0) {
             known = later.removeFirst();
         }
-        boolean regular = !later.isEmpty() && later.getFirst() - known <= timeout.toNanos() / REGULAR;
-        return (regular && told - known > 0 ? told : known) + timeout.toNanos();
+        boolean regular = !later.isEmpty() && later.getFirst() - known <= timeout / REGULAR;
+        return (regular && told - known > 0 ? told : known) + timeout;
     }
 }

@@ -1,0 +1,30 @@
+package io.reactivelock.zookeeper;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A thread-safe set that keeps only its newest elements. */
+final class RecentSet<T> {
+    private final int limit;
+    private final Set<T> oldestFirst = new LinkedHashSet<>();
+
+    RecentSet(int limit) {
+        this.limit = limit;
+    }
+
+    /** Adds an element, and returns the element that had to make room, or null. */
+    synchronized @Nullable T add(T element) {
+        oldestFirst.add(element);
+        if (oldestFirst.size() <= limit) {
+            return null;
+        }
+        T oldest = oldestFirst.iterator().next();
+        oldestFirst.remove(oldest);
+        return oldest;
+    }
+
+    synchronized boolean contains(T element) {
+        return oldestFirst.contains(element);
+    }
+}
