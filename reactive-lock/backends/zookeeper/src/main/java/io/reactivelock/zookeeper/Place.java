@@ -109,6 +109,7 @@ final class Place {
     private LockQueue queue = LockQueue.EMPTY;
     private boolean queueOutdated = true;
     private @Nullable String predecessor;
+    private boolean moveSent;
     private boolean watchSent;
     private boolean woken;
 
@@ -175,8 +176,7 @@ final class Place {
         } else if (!waits) {
             answer(step, attempt -> busy);
         } else if (state == State.ENTERED || state == State.MOVING) {
-            state = State.MOVING;
-            send(step, () -> requests.moveToWaiters(own), (next, moved) -> advance(State.WAITING));
+            moveToWaiters(step, own);
         } else if (!watchSent) {
             watchPredecessor(step, queue.position(own.node()));
         } else {
@@ -307,6 +307,7 @@ final class Place {
     /** Starts a read. An event before its reply outdates the queue again. */
     private void expectQueue() {
         queueOutdated = false;
+        moveSent = false;
         watchSent = false;
         nextInLine = false;
     }
@@ -326,6 +327,28 @@ final class Place {
     }
 
     // Waiting
+
+    /**
+     * Sends one move per read. A move is no pending request, so that a stalled waiters' session delays neither a later
+     * attempt nor a deletion. A late move fails at the server.
+     */
+    private void moveToWaiters(Step step, OwnNode own) {
+        if (!moveSent) {
+            moveSent = true;
+            state = State.MOVING;
+            step.effects.add(() -> requests.moveToWaiters(own).subscribe(moved -> onMoved(null), this::onMoved));
+        }
+    }
+
+    private void onMoved(@Nullable Throwable error) {
+        step(step -> {
+            if (state == State.MOVING && error == null) {
+                state = State.WAITING;
+            } else if (state == State.MOVING && error != null) {
+                onFailure(step, error);
+            }
+        });
+    }
 
     private void watchPredecessor(Step step, int position) {
         String path = queue.nodes().get(position - 1).path(lockName);

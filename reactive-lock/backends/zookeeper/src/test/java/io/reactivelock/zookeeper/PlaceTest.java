@@ -22,6 +22,7 @@ import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
@@ -193,6 +194,29 @@ class PlaceTest {
 
         assertThat(get(signal)).isEqualTo(new Turn(waiter.holder()));
         assertThat(get(backend.enqueue(waiter, PATIENCE))).isInstanceOf(Granted.class);
+    }
+
+    @Test
+    @DisplayName("G10: a stalled session of the waiters delays neither a later attempt nor a release")
+    void grantsWhileTheSessionOfTheWaitersStalls() {
+        AcquireCommand first = enqueue(other, 0);
+        AcquireCommand waiter = request(0);
+        CompletableFuture<Boolean> stalled = new CompletableFuture<>();
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        beforeNextSession.set(() -> {
+            stalled.complete(true);
+            resumed.join();
+        });
+        try {
+            backend.enqueue(waiter, PATIENCE).onErrorComplete().subscribe();
+            get(Mono.fromFuture(stalled));
+            release(other, first);
+
+            assertThat(get(backend.enqueue(waiter, PATIENCE))).isInstanceOf(Granted.class);
+            release(backend, waiter);
+        } finally {
+            resumed.complete(true);
+        }
     }
 
     private static ZooKeeperLockBackend direct() {
