@@ -27,7 +27,7 @@ final class QueueRequests {
     /** The newest containers of a session stay, because their names may be used again. */
     static final int KEPT_CONTAINERS = 1000;
 
-    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+    static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
     static final Retry UNTIL_ANSWERED =
             Retry.fixedDelay(Long.MAX_VALUE, RETRY_DELAY).filter(QueueRequests::isOutcomeUnknown);

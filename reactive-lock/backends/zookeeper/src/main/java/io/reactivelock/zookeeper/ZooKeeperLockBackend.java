@@ -159,9 +159,11 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
         Mono<AttemptResult> once = call(command.name(), places -> places.tryAcquire(command));
         Mono<AttemptResult> attempt =
                 once.onErrorResume(failure -> failure.getCause() instanceof SessionExpiredException, expired -> once);
+        // The handle also fails the requests that arrive while it clears the lost connection, so the repeat waits.
+        Mono<AttemptResult> repeat = attempt.delaySubscription(QueueRequests.RETRY_DELAY);
         return attempt.onErrorResume(
                 failure -> failure.getCause() instanceof ConnectionLossException,
-                lost -> attempt.onErrorMap(LockBackendException.class, LockBackendException::asUnknown));
+                lost -> repeat.onErrorMap(LockBackendException.class, LockBackendException::asUnknown));
     }
 
     @Override
