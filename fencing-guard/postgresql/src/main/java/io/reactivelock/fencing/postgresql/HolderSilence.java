@@ -44,7 +44,7 @@ public record HolderSilence(Duration limit, long signs) {
         Duration longest = options.idleInTransactionTimeout();
         Duration limit = remaining.compareTo(SHORTEST) < 0 ? SHORTEST : remaining;
         return limit.compareTo(longest) < 0
-                ? new HolderSilence(limit, longest.dividedBy(limit.dividedBy(SIGNS_WITHIN_LIMIT)))
+                ? new HolderSilence(limit, longest.toNanos() / (limit.toNanos() / SIGNS_WITHIN_LIMIT))
                 : new HolderSilence(longest, 0);
     }
 
