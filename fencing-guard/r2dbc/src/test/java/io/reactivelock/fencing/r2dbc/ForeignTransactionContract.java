@@ -3,6 +3,8 @@ package io.reactivelock.fencing.r2dbc;
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.testservers.TcpProxy;
@@ -69,6 +71,19 @@ public abstract class ForeignTransactionContract<D extends GuardDatabase> extend
         after(begin, single.writeOnce(resource, first, "pay", this::insert));
 
         assertThat(written()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void lockAndWriteReplacesAConnectionWithAnOpenTransaction(Begin begin) { // E5
+        ForgetfulBackend backend = new ForgetfulBackend(true);
+        backend.counter.set(first.value());
+        LockClient locks = LockClient.create(backend);
+
+        after(begin, single.lockAndWrite(locks, LockRequest.of(resource), this::insert));
+
+        assertThat(written()).isOne();
+        await(locks.close());
     }
 
     @ParameterizedTest
