@@ -45,6 +45,7 @@ class RedisTlsTest extends TlsContract {
 
     /** Sentinels and Cluster nodes announce IP addresses, which the certificate lacks. */
     private void checksEachServer(String start, String end) {
+        runsFenced(start + "?sslmode=require" + client() + end);
         runsFenced(start + "?sslmode=verify-ca" + trusting("ca") + client() + end);
         refuses(start + "?sslmode=verify-ca" + trusting("foreign") + client() + end, "");
         refuses(start.replace(RIGHT_HOST, WRONG_HOST) + "?" + trusting("ca") + client() + end, "");
