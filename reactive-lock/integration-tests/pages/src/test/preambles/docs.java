@@ -39,7 +39,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
-// what the reader has, of Redis and PostgreSQL, and in Reactor
+// the reader's objects for Redis, PostgreSQL and Reactor
 abstract class Preamble {
     RedisClient redisClient;
     StatefulRedisConnection<String, String> connection;

@@ -16,7 +16,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import reactor.core.publisher.Mono;
 
-// what an application has
+// the application's objects
 abstract class Preamble {
     Payments payments;
     LockClient locks;

@@ -3,7 +3,7 @@ package io.reactivelock.pages;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Turns the dependencies of Gradle scripts into those of Maven, so that {@link XmlSnippets} can look them up. */
+/** Translates Gradle's dependencies to Maven's form for {@link XmlSnippets}. */
 final class GradleSnippets {
     private static final Pattern DEPENDENCY = Pattern.compile(
             "(?:implementation|testImplementation)\\((?:(platform)\\()?\"([^:\"]+):([^:\"]+):?([^:\"]*)\"\\)+");

@@ -26,9 +26,8 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * Compiles snippets in memory, all in one go, without a class file. A page is a package: types that one of its snippets declares are
- * known to the others. Whether a snippet is a file, the body of a method or the body of a class is found by parsing; the latter two
- * inherit what the preamble of the page declares.
+ * Compiles all snippets in memory. The snippets of a page share a package. The parser decides whether a snippet is
+ * a file, a method body or a class body. A body inherits the page's preamble.
  */
 final class JavaSnippets {
     private static final JavaCompiler JAVAC = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
@@ -36,7 +35,7 @@ final class JavaSnippets {
     private static final List<String> OPTIONS =
             List.of("--release", "17", "-proc:none", "-implicit:none", "--should-stop=ifError=FLOW");
 
-    /** In the order in which they are tried; what stands before the snippet is one line. */
+    /** The forms in the order of their trial. Each prefix takes one line. */
     private enum Shape {
         FILE("", ""),
         STATEMENTS("abstract class %s extends Preamble { void shown() throws Exception {", "}}"),
@@ -58,7 +57,7 @@ final class JavaSnippets {
 
     private JavaSnippets() {}
 
-    /** What is wrong with them, by page and line. */
+    /** Returns the errors and warnings, with page and line. */
     static List<String> problems(List<Snippet> snippets) {
         return compile(snippets, "-Xlint:deprecation,removal,unchecked,rawtypes,static,varargs,cast");
     }
@@ -141,7 +140,7 @@ final class JavaSnippets {
         return "pages.of_" + page.replaceAll("\\W", "_");
     }
 
-    /** A source in memory, whose lines are those of its page. */
+    /** A source in memory, with the page's line numbers. */
     private static final class Source extends SimpleJavaFileObject {
         private final Snippet snippet;
         private final int before;
@@ -169,7 +168,7 @@ final class JavaSnippets {
             return text;
         }
 
-        /** A public class may stand in it, whatever its name. */
+        /** Accepts a public class of any name. */
         @Override
         public boolean isNameCompatible(String simpleName, Kind kind) {
             return kind == Kind.SOURCE && !simpleName.equals("package-info") && !simpleName.equals("module-info");

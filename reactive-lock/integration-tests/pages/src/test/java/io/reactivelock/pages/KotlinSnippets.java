@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jetbrains.kotlin.cli.jvm.K2JVMCompiler;
 
-/** Compiles snippets of Kotlin, each as a file of its own behind the preamble of its page. */
+/** Compiles each Kotlin snippet as a file that starts with the page's preamble. */
 final class KotlinSnippets {
     private static final Pattern MESSAGE = Pattern.compile("(?:^|: )(?:exception|error|warning): ");
 
@@ -49,7 +49,7 @@ final class KotlinSnippets {
                 .toList();
     }
 
-    /** Without the folder for classes that this module has none of, of which the compiler would warn. */
+    /** Omits the missing folder of main classes, because the compiler would warn of it. */
     private static String classPath() {
         return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(it -> Files.exists(Path.of(it)))

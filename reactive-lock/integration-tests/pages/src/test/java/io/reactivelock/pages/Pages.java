@@ -17,12 +17,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Finds the snippets: fenced blocks of every page in Markdown, and blocks of code in the Javadoc of everything that is published,
- * but for the engine, which nobody else uses.
+ * Finds the code blocks in the pages and in the published Javadoc, except the engine's.
  *
- * <p>What a snippet leaves out stands in the preamble of its page, in {@code src/test/preambles}: imports, variables of the reader's
- * own, and types of the reader's own. The preamble of {@code docs/fencing.md} in Java is {@code docs/fencing.md.java} or, where there is
- * none, {@code docs.java}; so it goes up from folder to folder.
+ * <p>A preamble in {@code src/test/preambles} has the imports, variables and types that a page omits. The Java
+ * preamble of {@code docs/fencing.md} is {@code docs/fencing.md.java}, or else the nearest folder's: {@code
+ * docs.java}.
  */
 final class Pages {
     static final Path ROOT = Release.checkout();
@@ -97,7 +96,7 @@ final class Pages {
         return snippets;
     }
 
-    /** What the reader of a page has beside its snippets in a language; empty if nothing. */
+    /** Returns a page's preamble for a language, or an empty text. */
     static String preamble(String page, String extension) {
         for (Release release : Release.values()) {
             String prefix = release + "/";

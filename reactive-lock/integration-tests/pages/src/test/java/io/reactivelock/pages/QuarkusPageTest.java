@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The application in reactive-lock/integration-tests/quarkus is tested inside Quarkus each night, by a build of its own. */
+/** Compares the page with the application that the nightly build runs inside Quarkus. */
 @DisplayName("The page about Quarkus")
 class QuarkusPageTest {
     private static final String PAGE = "docs/quarkus.md";
@@ -50,7 +50,7 @@ class QuarkusPageTest {
         }
     }
 
-    /** Without comments and space. */
+    /** Removes comments and white space. */
     private static String bare(String xml) {
         return xml.replaceAll("(?s)<!--.*?-->", "").replaceAll("\\s", "");
     }

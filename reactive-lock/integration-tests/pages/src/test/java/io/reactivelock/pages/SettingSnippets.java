@@ -19,10 +19,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/**
- * Reads properties, YAML and JSON. Of settings for Spring Boot, each is one of which the metadata of a jar on the class path knows,
- * ours or Boot's own.
- */
+/** Parses properties, YAML and JSON, and looks up Spring Boot's settings in the jars' metadata. */
 final class SettingSnippets {
     private static final Pattern OF_BOOT = Pattern.compile("(reactive-lock|spring|management|server)\\..*");
     private static final List<String> METADATA = List.of(
@@ -61,7 +58,7 @@ final class SettingSnippets {
                 .toList();
     }
 
-    /** Itself, or an entry of a map or list. */
+    /** Accepts a known setting, or an entry of a known map or list. */
     private static boolean isKnown(Map<String, String> known, String name) {
         if (known.containsKey(name)) {
             return true;
@@ -76,7 +73,7 @@ final class SettingSnippets {
                 : type.startsWith("java.util.List") && rest.startsWith("[");
     }
 
-    /** Names, and their types. */
+    /** Returns the type of each setting by name. */
     private static Map<String, String> known() throws IOException {
         Map<String, String> known = new HashMap<>();
         for (String metadata : METADATA) {

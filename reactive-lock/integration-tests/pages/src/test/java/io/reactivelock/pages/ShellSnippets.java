@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads commands: the files, the modules and the tests that they name are there. Runs none. */
+/** Checks that the files, modules and tests in commands exist. Runs no command. */
 final class ShellSnippets {
     private static final Pattern SCRIPT = Pattern.compile("(?:\\./)?[.\\w-]+(?:/[.\\w-]+)*");
     private static final Pattern MODULES = Pattern.compile("-pl ([\\w/,-]+)");

@@ -1,19 +1,19 @@
 package io.reactivelock.pages;
 
 /**
- * One block of code that a page shows.
+ * A code block of a page.
  *
  * @param page the file, from the root of the project, with slashes
- * @param line where its code begins
- * @param language as the page says it
- * @param code its lines
+ * @param line the first line of the code
+ * @param language the block's label
+ * @param code the text
  */
 record Snippet(String page, int line, String language, String code) {
     String place() {
         return page + ':' + line;
     }
 
-    /** A complaint, with the place to mend. */
+    /** Prefixes a message with its page and line. */
     String problem(String what) {
         return place() + " " + what;
     }

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
-@DisplayName("Each snippet of each page")
+@DisplayName("Code blocks of the pages")
 class SnippetsTest {
-    /** What the tests below read, and what is no code: output, keys, ways of a message. */
+    /** The languages that have a test, and {@code text} for output and diagrams. */
     private static final Set<String> LANGUAGES =
             Set.of("java", "kotlin", "kts", "sql", "xml", "sh", "properties", "yaml", "json", "text");
 
@@ -35,8 +35,8 @@ class SnippetsTest {
     }
 
     @Test
-    @DisplayName("is in a language that is read here, and says so")
-    void isRead() {
+    @DisplayName("each block names a known language")
+    void eachBlockNamesAKnownLanguage() {
         assertThat(byLanguage.keySet()).isSubsetOf(LANGUAGES);
         assertThat(of("java")).extracting(Snippet::page).contains("README.md", "docs/quarkus.md", "docs/vertx.md");
         assertThat(of("java")).hasSizeGreaterThan(45);
@@ -44,8 +44,8 @@ class SnippetsTest {
     }
 
     @Test
-    @DisplayName("in Java compiles")
-    void compilesInJava() {
+    @DisplayName("Java compiles")
+    void javaCompiles() {
         assertThat(JavaSnippets.problems(withWrong(
                         "java",
                         "LockRequest.of(\"a\");\nlocks.withLock(42);",
@@ -61,8 +61,8 @@ class SnippetsTest {
 
     @Test
     @Tag("nightly")
-    @DisplayName("in Kotlin compiles")
-    void compilesInKotlin(@TempDir Path folder) throws IOException {
+    @DisplayName("Kotlin compiles")
+    void kotlinCompiles(@TempDir Path folder) throws IOException {
         assertThat(KotlinSnippets.problems(withWrong("kotlin", "val a: Int = \"\""), folder))
                 .singleElement()
                 .asString()
@@ -70,15 +70,15 @@ class SnippetsTest {
     }
 
     @Test
-    @DisplayName("in SQL runs")
-    void runsInSql() {
+    @DisplayName("SQL runs")
+    void sqlRuns() {
         assertThat(SqlSnippets.problems(withWrong("sql", "SELEC 1"), PostgresServer.shared()))
                 .containsExactly("docs/wrong.md:10 syntax error at or near \"SELEC\"");
     }
 
     @Test
-    @DisplayName("for Maven names what there is, in a version that is known")
-    void namesArtifacts() throws IOException, ParserConfigurationException {
+    @DisplayName("poms name known artifacts and versions")
+    void pomsNameKnownArtifacts() throws IOException, ParserConfigurationException {
         assertThat(XmlSnippets.problems(withWrong(
                         "xml",
                         dependency("io.reactivelock", "reactive-lock", ""),
@@ -92,8 +92,8 @@ class SnippetsTest {
     }
 
     @Test
-    @DisplayName("for Gradle names artifacts, too")
-    void namesArtifactsInGradle() throws IOException, ParserConfigurationException {
+    @DisplayName("Gradle scripts name known artifacts")
+    void gradleScriptsNameKnownArtifacts() throws IOException, ParserConfigurationException {
         assertThat(XmlSnippets.problems(GradleSnippets.inXml(withWrong(
                         "kts",
                         "implementation(\"io.reactivelock:reactive-lock-none\")",
@@ -103,8 +103,8 @@ class SnippetsTest {
     }
 
     @Test
-    @DisplayName("for a shell names scripts, modules and tests that are there")
-    void namesFiles() throws IOException {
+    @DisplayName("commands name existing scripts, modules and tests")
+    void commandsNameExistingFiles() throws IOException {
         assertThat(ShellSnippets.problems(
                         withWrong("sh", "benchmarks/none/run\n./mvnw -pl reactive-lock/none test -Dtest=NoneTest")))
                 .hasSize(3)
@@ -112,8 +112,8 @@ class SnippetsTest {
     }
 
     @Test
-    @DisplayName("with settings names those that are known")
-    void namesSettings() throws IOException {
+    @DisplayName("settings are known")
+    void settingsAreKnown() throws IOException {
         List<Snippet> settings = new ArrayList<>();
         settings.addAll(withWrong("properties", "logging.level.root=info\nserver.prot=80"));
         settings.addAll(withWrong("json", "{\"a\":"));
@@ -126,7 +126,7 @@ class SnippetsTest {
         return byLanguage.getOrDefault(language, List.of());
     }
 
-    /** What the pages have, and what must be seen to be wrong: so each test is seen to fail, in each run. */
+    /** Adds wrong snippets to the pages' snippets, as a control. */
     private static List<Snippet> withWrong(String language, String... wrong) {
         List<Snippet> snippets = new ArrayList<>(of(language));
         int line = 0;

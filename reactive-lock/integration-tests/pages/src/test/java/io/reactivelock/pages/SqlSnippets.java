@@ -22,7 +22,7 @@ import java.util.UUID;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Runs snippets of SQL, each page in a schema of its own, which has the tables of the guard and the preamble of the page. */
+/** Runs each page's SQL in its own schema, after the guard's script and the page's preamble. */
 final class SqlSnippets {
     private static final Option<String> SCHEMA = Option.valueOf("schema");
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -51,7 +51,7 @@ class TablesTest {
     }
 
     @Test
-    void artifactsAreThoseOfTheBom() {
+    void artifactsMatchTheBom() {
         String table = Pages.read(DOCS.resolve("artifacts.md")).replaceAll("(?s).*\\| reader who|\n## .*", "");
         String bom = Pages.read(Pages.ROOT.resolve("reactive-lock/bom/pom.xml"))
                 .replaceAll("(?s).*<dependencyManagement>|</dependencyManagement>.*", "");
@@ -63,7 +63,7 @@ class TablesTest {
     }
 
     @Test
-    void featuresAreThoseOfTheBackends() throws IOException {
+    void featuresMatchTheBackends() throws IOException {
         Map<String, List<String>> rows = Pages.read(DOCS.resolve("stores/README.md"))
                 .lines()
                 .filter(line -> line.startsWith("| "))

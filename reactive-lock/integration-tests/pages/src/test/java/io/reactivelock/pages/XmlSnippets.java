@@ -20,8 +20,8 @@ import org.xml.sax.InputSource;
 import org.xml.sax.SAXException;
 
 /**
- * Reads XML. Of dependencies: each is published by this project or known to its poms, and says its version or stands on a page that
- * imports a BOM; a version that is said is one that this project is built with.
+ * Checks the dependencies in XML. The project must publish or use each artifact, in the given version. A dependency
+ * without a version needs a BOM on its page.
  */
 final class XmlSnippets {
     private static final String OURS = "io.reactivelock";

@@ -1,4 +1,4 @@
-/** Whether what the pages show works: each block of code, in each page and in the Javadoc of what is published. */
+/** Tests of the code blocks in the pages and in the published Javadoc. */
 @NullMarked
 package io.reactivelock.pages;
 

@@ -3,7 +3,7 @@ import io.reactivelock.fencing.*;
 import io.vertx.core.Future;
 import java.util.function.Function;
 
-// a client that is not the one of Reactor
+// a client without Reactor
 abstract class Preamble {
     Locks locks;
     FencingGuardOptions options;
