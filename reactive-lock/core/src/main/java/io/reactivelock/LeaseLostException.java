@@ -1,6 +1,6 @@
 package io.reactivelock;
 
-import io.reactivelock.internal.Durations;
+import io.reactivelock.shared.internal.Texts;
 
 /**
  * An exception for a lease that was lost while the work ran. The work was cancelled, but its earlier effects remain.
@@ -20,7 +20,7 @@ public final class LeaseLostException extends LockException {
         super(
                 loss.name(),
                 "lease of lock '" + loss.name() + "' lost (" + loss.reason() + "), noticed "
-                        + Durations.text(loss.noticedAfter()) + " after its validity ended",
+                        + Texts.duration(loss.noticedAfter()) + " after its validity ended",
                 loss.cause());
         this.loss = loss;
     }

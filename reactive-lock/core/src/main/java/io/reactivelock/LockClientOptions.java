@@ -1,6 +1,7 @@
 package io.reactivelock;
 
 import io.reactivelock.internal.Durations;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -93,7 +94,7 @@ public final class LockClientOptions {
         Durations.require("longest back-off", longest, MIN);
         if (shortest.compareTo(longest) > 0) {
             throw new IllegalArgumentException("the shortest back-off must be at most the longest one ("
-                    + Durations.text(longest) + "), but was " + Durations.text(shortest));
+                    + Texts.duration(longest) + "), but was " + Texts.duration(shortest));
         }
         return with(values -> {
             values.minBackOff = shortest;

@@ -2,6 +2,7 @@ package io.reactivelock;
 
 import io.reactivelock.internal.Durations;
 import io.reactivelock.internal.LockName;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -110,19 +111,19 @@ public final class LockRequest {
         long validity = lease - marginNanos();
         if (validity <= 0) {
             throw new IllegalArgumentException("the drift margin must be less than the lease time ("
-                    + Durations.text(leaseTime) + "), but was " + Durations.text(driftMargin()));
+                    + Texts.duration(leaseTime) + "), but was " + Texts.duration(driftMargin()));
         }
         if (renewing && intervalNanos() >= validity) {
             throw new IllegalArgumentException(
                     "the renewal interval must be less than the lease time minus the drift margin ("
-                            + Durations.text(Duration.ofNanos(validity)) + "), but was "
-                            + Durations.text(Duration.ofNanos(intervalNanos()))
+                            + Texts.duration(Duration.ofNanos(validity)) + "), but was "
+                            + Texts.duration(Duration.ofNanos(intervalNanos()))
                             + "; set a longer lease time first");
         }
         if (holdAtLeast != null && holdAtLeast.compareTo(leaseTime) > 0) {
             throw new IllegalArgumentException(
-                    "the minimum hold time must be at most the lease time (" + Durations.text(leaseTime) + "), but was "
-                            + Durations.text(holdAtLeast) + "; set a longer lease time first");
+                    "the minimum hold time must be at most the lease time (" + Texts.duration(leaseTime) + "), but was "
+                            + Texts.duration(holdAtLeast) + "; set a longer lease time first");
         }
     }
 
@@ -455,7 +456,7 @@ public final class LockRequest {
 
     @Override
     public String toString() {
-        return "LockRequest[" + name + ", lease " + Durations.text(leaseTime) + ", wait " + Durations.text(waitTime)
+        return "LockRequest[" + name + ", lease " + Texts.duration(leaseTime) + ", wait " + Texts.duration(waitTime)
                 + ']';
     }
 }

@@ -1,6 +1,6 @@
 package io.reactivelock;
 
-import io.reactivelock.internal.Durations;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +26,10 @@ public final class LockTimeoutException extends LockException {
     public LockTimeoutException(String lockName, Duration waitTime, @Nullable Duration heldFor) {
         super(
                 lockName,
-                "lock '" + lockName + "' not acquired within " + Durations.text(waitTime)
+                "lock '" + lockName + "' not acquired within " + Texts.duration(waitTime)
                         + (heldFor == null
                                 ? " (held by another holder)"
-                                : " (held by another holder for at most " + Durations.text(heldFor) + " more)"),
+                                : " (held by another holder for at most " + Texts.duration(heldFor) + " more)"),
                 null);
         this.waitTime = waitTime;
         this.heldFor = heldFor;

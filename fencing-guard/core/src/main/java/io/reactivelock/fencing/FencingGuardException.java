@@ -1,5 +1,6 @@
 package io.reactivelock.fencing;
 
+import io.reactivelock.shared.internal.Texts;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -11,9 +12,8 @@ public final class FencingGuardException extends FencingException {
     private static final long serialVersionUID = 1L;
 
     /** Long enough to identify a statement, and short enough for a message that is logged several times. */
-    private static final int QUOTED = 200;
-
     private final Kind kind;
+
     private final boolean stillRunning;
 
     /** The kind of a failure, which decides whether a retry is useful and safe. */
@@ -73,11 +73,7 @@ public final class FencingGuardException extends FencingException {
      * @return the text, or its first 200 characters followed by its length
      */
     public static String excerpt(String text) {
-        if (text.length() <= QUOTED) {
-            return text;
-        }
-        int end = Character.isHighSurrogate(text.charAt(QUOTED - 1)) ? QUOTED - 1 : QUOTED;
-        return text.substring(0, end) + "... (" + text.length() + " characters)";
+        return Texts.excerpt(text);
     }
 
     /** {@return the kind of failure} */

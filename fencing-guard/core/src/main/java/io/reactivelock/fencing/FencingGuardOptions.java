@@ -2,6 +2,7 @@ package io.reactivelock.fencing;
 
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.shared.internal.Checks;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -31,8 +32,8 @@ public final class FencingGuardOptions {
         this.grants = grants;
         this.observer = observer;
         if (replyTimeout.compareTo(lockTimeout) <= 0) {
-            throw new IllegalArgumentException("reply timeout must be longer than the lock timeout (" + lockTimeout
-                    + "), but was " + replyTimeout);
+            throw new IllegalArgumentException("reply timeout must be longer than the lock timeout ("
+                    + Texts.duration(lockTimeout) + "), but was " + Texts.duration(replyTimeout));
         }
     }
 

@@ -38,7 +38,7 @@ class FencingGuardOptionsTest {
     void replyTimeoutMustExceedTheLockTimeout() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> defaults.replyTimeout(defaults.lockTimeout()))
-                .withMessage("reply timeout must be longer than the lock timeout (PT5S), but was PT5S");
+                .withMessage("reply timeout must be longer than the lock timeout (5s), but was 5s");
     }
 
     @Test

@@ -46,10 +46,10 @@ class IdempotencyOptionsTest {
         rejects(it -> it.maxKeyLength(1025), "max key length must be from 1 to 1024");
         rejects(it -> it.maxRequestBody(0), "max request body must be from 1");
         rejects(it -> it.maxResponseBody(4 * 1024 * 1024 + 1), "max response body must be from 1 to 4194304");
-        rejects(it -> it.expiry(Duration.ofMillis(999)), "expiry must be from PT1S");
-        rejects(it -> it.sweepInterval(Duration.ZERO), "sweep interval must be from PT0.001S");
-        rejects(it -> it.maxWait(Duration.ofNanos(1)), "max wait must be from PT0.001S");
-        rejects(it -> it.timeLimit(Duration.ofSeconds(Long.MAX_VALUE)), "time limit must be from PT0.001S to PT1H");
+        rejects(it -> it.expiry(Duration.ofMillis(999)), "expiry must be from 1s");
+        rejects(it -> it.sweepInterval(Duration.ZERO), "sweep interval must be from 1ms");
+        rejects(it -> it.maxWait(Duration.ofNanos(1)), "max wait must be from 1ms");
+        rejects(it -> it.timeLimit(Duration.ofSeconds(Long.MAX_VALUE)), "time limit must be from 1ms to 1h");
     }
 
     private static void rejects(UnaryOperator<IdempotencyOptions> change, String rule) {

@@ -90,7 +90,7 @@ final class LeaseSearch {
 
     private static FencingGuardException noReply(Lease lease, Duration limit, Throwable timeout) {
         String message =
-                "advance of lock '" + lease.name() + "': the guard did not reply within " + Texts.millis(limit);
+                "advance of lock '" + lease.name() + "': the guard did not reply within " + Texts.duration(limit);
         return new FencingGuardException(Kind.TRANSIENT, message, timeout);
     }
 

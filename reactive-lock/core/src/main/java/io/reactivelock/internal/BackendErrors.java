@@ -2,6 +2,7 @@ package io.reactivelock.internal;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +23,7 @@ final class BackendErrors {
 
     static LockBackendException noReply(String lockName, Duration within, boolean hasReplied) {
         String hint = hasReplied ? "" : "; it has never answered and may still be connecting, see LockClient.connect";
-        return unknown(lockName, "no answer from the backend within " + Durations.text(within) + hint, null);
+        return unknown(lockName, "no answer from the backend within " + Texts.duration(within) + hint, null);
     }
 
     static LockBackendException lateGrant(String lockName) {
@@ -30,13 +31,13 @@ final class BackendErrors {
     }
 
     static LockBackendException unconfirmedRelease(String lockName, Duration within) {
-        String message = "release not confirmed within " + Durations.text(within)
+        String message = "release not confirmed within " + Texts.duration(within)
                 + "; the lock expires after its lease time at the latest";
         return unknown(lockName, message, null);
     }
 
     static LockBackendException unconfirmedChange(String lockName, Duration within, @Nullable Throwable cause) {
-        String message = "the backend did not confirm within " + Durations.text(within)
+        String message = "the backend did not confirm within " + Texts.duration(within)
                 + " that it keeps the lock for the new time";
         return unknown(lockName, message, cause);
     }

@@ -5,6 +5,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LeaseTimes;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNotes;
@@ -136,7 +137,7 @@ public final class DefaultLockClient implements LockClient {
         Mono<Void> timeout = Mono.error(() -> new LockBackendException(
                 NO_LOCK,
                 LockBackendException.Kind.TRANSIENT,
-                "no answer from the backend within " + Durations.text(within),
+                "no answer from the backend within " + Texts.duration(within),
                 null));
         return ForeignCode.<Void>mono(backend::ping)
                 .onErrorStop()

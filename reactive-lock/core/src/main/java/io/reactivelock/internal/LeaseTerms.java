@@ -1,6 +1,7 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LeaseTimes;
 import java.time.Duration;
 
@@ -23,8 +24,8 @@ final class LeaseTerms {
     static void requireSupported(Duration leaseTime, LeaseTimes supported) {
         if (!supported.contain(leaseTime)) {
             throw new IllegalArgumentException("the lease time with this backend must be between "
-                    + Durations.text(supported.shortest()) + " and " + Durations.text(supported.longest())
-                    + ", but was " + Durations.text(leaseTime));
+                    + Texts.duration(supported.shortest()) + " and " + Texts.duration(supported.longest())
+                    + ", but was " + Texts.duration(leaseTime));
         }
     }
 

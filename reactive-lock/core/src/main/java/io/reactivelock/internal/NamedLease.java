@@ -6,6 +6,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLoss.Reason;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.RenewalResult;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -390,7 +391,7 @@ final class NamedLease implements Lease {
         Duration longest = lock.session.backend.leaseTimes().longest();
         if (time.compareTo(longest) > 0) {
             throw new IllegalArgumentException("the minimum hold time with this backend must be at most "
-                    + Durations.text(longest) + ", but was " + Durations.text(time));
+                    + Texts.duration(longest) + ", but was " + Texts.duration(time));
         }
         if (request.renewalInterval().isEmpty()) {
             throw new IllegalStateException("only a lease with renewal can change its minimum hold time");

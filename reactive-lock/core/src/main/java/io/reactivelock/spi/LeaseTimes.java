@@ -1,5 +1,6 @@
 package io.reactivelock.spi;
 
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -24,11 +25,12 @@ public record LeaseTimes(Duration shortest, Duration longest, Duration unit) {
         Objects.requireNonNull(longest, "longest");
         Objects.requireNonNull(unit, "unit");
         if (unit.isNegative() || unit.isZero()) {
-            throw new IllegalArgumentException("the unit of lease times must be positive, but was " + unit);
+            throw new IllegalArgumentException(
+                    "the unit of lease times must be positive, but was " + Texts.duration(unit));
         }
         if (shortest.compareTo(longest) > 0) {
-            throw new IllegalArgumentException(
-                    "the shortest lease time must be at most the longest (" + longest + "), but was " + shortest);
+            throw new IllegalArgumentException("the shortest lease time must be at most the longest ("
+                    + Texts.duration(longest) + "), but was " + Texts.duration(shortest));
         }
     }
 

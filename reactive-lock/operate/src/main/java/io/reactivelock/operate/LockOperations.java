@@ -7,6 +7,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.shared.internal.Checks;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
@@ -98,9 +99,7 @@ public final class LockOperations {
      * @return the new view
      */
     public LockOperations timeout(Duration timeout) {
-        if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
-            throw new IllegalArgumentException("the timeout must be from 1 ms to 1 day, but was " + timeout);
-        }
+        Checks.inRange("the timeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
         return new LockOperations(backend, owner, new ReplyTimer(scheduler(), timeout), guard);
     }
 

@@ -4,6 +4,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockObserver;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LockBackend;
 import java.time.Duration;
 import java.util.Objects;
@@ -80,7 +81,7 @@ public final class LockReporter implements LockObserver, FencingGuardObserver {
      */
     public Mono<Void> finished(Lease lease, Duration kept) {
         if (kept.isNegative() || kept.isZero()) {
-            throw new IllegalArgumentException("the time must be positive, but was " + kept);
+            throw new IllegalArgumentException("the time must be positive, but was " + Texts.duration(kept));
         }
         return notes.finished(lease.backendHolder(), lease.token().value(), kept);
     }

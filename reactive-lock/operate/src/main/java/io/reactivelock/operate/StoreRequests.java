@@ -57,7 +57,7 @@ record StoreRequests(LockDirectory directory, @Nullable FencingGuard guard, Repl
         Duration limit = timer.timeout().plus(guard.options().lockTimeout());
         Mono<T> silence = Mono.error(() -> new FencingGuardException(
                 FencingGuardException.Kind.UNKNOWN,
-                "the guard's storage did not reply within " + Texts.millis(limit),
+                "the guard's storage did not reply within " + Texts.duration(limit),
                 null));
         return request.timeout(limit, silence, timer.scheduler()).onErrorStop(); // G11
     }

@@ -1,6 +1,8 @@
 package io.reactivelock.recipes;
 
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.Checks;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import reactor.core.publisher.Mono;
@@ -20,9 +22,7 @@ final class JobSchedule {
     }
 
     static JobSchedule of(Scheduler clock, Duration interval) {
-        if (interval.compareTo(SHORTEST) < 0 || interval.compareTo(LONGEST) > 0) {
-            throw new IllegalArgumentException("interval must be from 1ms to 365 days, but was " + interval);
-        }
+        Checks.inRange("interval", interval, SHORTEST, LONGEST);
         return new JobSchedule(clock, interval);
     }
 
@@ -34,8 +34,8 @@ final class JobSchedule {
             return request.holdAtLeast(half.compareTo(request.leaseTime()) < 0 ? half : request.leaseTime());
         }
         if (hold.compareTo(interval) >= 0) {
-            throw new IllegalArgumentException("interval must be longer than holdAtLeast (" + hold + "), but was "
-                    + interval + "; runs would be skipped");
+            throw new IllegalArgumentException("interval must be longer than holdAtLeast (" + Texts.duration(hold)
+                    + "), but was " + Texts.duration(interval) + "; runs would be skipped");
         }
         return request;
     }

@@ -7,6 +7,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
@@ -199,7 +200,7 @@ public final class LeaderElection {
                 Duration delay = failure.isTransient() ? locks.options().maxBackOff() : nextAfterRefusal();
                 failures.warn(
                         "Election '" + request.name() + "': '" + instance + "' cannot campaign and will retry in "
-                                + delay,
+                                + Texts.duration(delay),
                         failure);
                 return Mono.delay(delay, timer);
             }

@@ -9,6 +9,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientDisposedException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.JobRun.Outcome;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LockNote;
 import java.time.Duration;
 import java.util.Objects;
@@ -131,8 +132,8 @@ public final class LockedJob {
         JobSchedule schedule = JobSchedule.of(clock, interval);
         LockedJob job = new LockedJob(locks, schedule.terms(request), instance);
         RepeatedFailure failures = new RepeatedFailure(LOG, clock);
-        String consequence =
-                "Job '" + request.name() + "' failed on '" + instance + "'; it stays scheduled every " + interval;
+        String consequence = "Job '" + request.name() + "' failed on '" + instance + "'; it stays scheduled every "
+                + Texts.duration(interval);
         Mono<?> run = job.skipIfHeld(
                         lease -> Mono.defer(() -> work.apply(lease)).onErrorMap(WorkFailure::new))
                 .doOnSuccess(done -> failures.ended())

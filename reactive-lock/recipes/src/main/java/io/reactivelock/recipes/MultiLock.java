@@ -4,6 +4,7 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -61,7 +62,7 @@ public final class MultiLock {
             throw new IllegalArgumentException("names must contain one or more lock names, but was empty");
         }
         if (sorted.size() < names.size()) {
-            throw new IllegalArgumentException("names must be distinct, but were %.200s".formatted(names));
+            throw new IllegalArgumentException("names must be distinct, but were " + Texts.excerpt(names.toString()));
         }
         LockRequest terms = LockRequest.of(sorted.get(0));
         return new MultiLock(

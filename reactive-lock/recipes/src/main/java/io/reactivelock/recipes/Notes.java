@@ -4,6 +4,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LockNote;
 import io.reactivelock.spi.LockNotes;
 import java.nio.charset.StandardCharsets;
@@ -57,7 +58,8 @@ final class Notes {
     }
 
     private <T> Mono<T> answered(LockRequest request, Supplier<Mono<T>> call) {
-        Mono<T> silence = Mono.error(() -> unknown(request, "no answer within " + request.waitTime(), null));
+        Mono<T> silence =
+                Mono.error(() -> unknown(request, "no answer within " + Texts.duration(request.waitTime()), null));
         return Mono.defer(call)
                 .timeout(request.waitTime(), silence, timer)
                 .onErrorMap(e -> !(e instanceof LockBackendException), e -> unknown(request, "the backend failed", e))

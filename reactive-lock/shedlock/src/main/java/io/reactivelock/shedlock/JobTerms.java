@@ -3,9 +3,10 @@ package io.reactivelock.shedlock;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingRequests;
+import io.reactivelock.shared.internal.Checks;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LeaseTimes;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import reactor.core.scheduler.Scheduler;
@@ -46,10 +47,7 @@ record JobTerms(
     }
 
     JobTerms maxLeaseTime(Duration value) {
-        Objects.requireNonNull(value, "maxLeaseTime");
-        if (value.compareTo(MIN_LEASE_TIME) < 0 || value.compareTo(MAX_TIME) > 0) {
-            throw new IllegalArgumentException("maxLeaseTime must be between 1s and 365 days, but was " + value);
-        }
+        Checks.inRange("maxLeaseTime", value, MIN_LEASE_TIME, MAX_TIME);
         return new JobTerms(store, clock, template, value, keepAlive, interrupts);
     }
 
@@ -61,8 +59,9 @@ record JobTerms(
         }
         if (job.getLockAtLeastFor().compareTo(store.longest()) > 0) {
             throw new IllegalArgumentException("lockAtLeastFor of lock '" + job.getName() + "' must be at most "
-                    + store.longest() + ", the longest time that this store keeps the lock of a dead instance, but was "
-                    + job.getLockAtLeastFor() + "; shorten it, or choose another store");
+                    + Texts.duration(store.longest())
+                    + ", the longest time that this store keeps the lock of a dead instance, but was "
+                    + Texts.duration(job.getLockAtLeastFor()) + "; shorten it, or choose another store");
         }
     }
 

@@ -231,7 +231,7 @@ class ReactiveLockProviderTest {
 
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> narrow.lock(job("report", ofHours(1), ofSeconds(61))))
-                .withMessageContaining("lockAtLeastFor of lock 'report' must be at most PT1M");
+                .withMessageContaining("lockAtLeastFor of lock 'report' must be at most 1m");
         assertThatIllegalArgumentException().isThrownBy(() -> narrow.lock(job("report", Duration.ofDays(366), ZERO)));
         assertThatIllegalArgumentException().isThrownBy(() -> narrow.lock(job("line\nbreak")));
         assertThatIllegalArgumentException().isThrownBy(() -> narrow.maxLeaseTime(ofMillis(999)));

@@ -76,7 +76,7 @@ class StoreLimitsTest {
         LockClient locks = LockClient.create(ZooKeeperLockBackend.create(servers));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ReactiveLockProvider.create(locks).lock(job("report", ofHours(1), ofMinutes(14))))
-                .withMessageContaining("must be at most PT30S");
+                .withMessageContaining("must be at most 30s");
         locks.close().block(PATIENCE);
     }
 

@@ -161,7 +161,7 @@ final class Hold {
                         .timeout(
                                 replyLimit,
                                 Mono.error(() -> new DataAccessResourceFailureException(
-                                        message + " within " + Texts.millis(replyLimit)))))
+                                        message + " within " + Texts.duration(replyLimit)))))
                 .orElseThrow();
     }
 

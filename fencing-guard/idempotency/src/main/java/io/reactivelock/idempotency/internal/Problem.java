@@ -77,8 +77,8 @@ public final class Problem extends RuntimeException {
     public static Problem slowRequest(IdempotencyOptions options) {
         return new Problem(
                 Type.BODY_TIMEOUT,
-                "The body of a request with an Idempotency-Key must arrive within " + Texts.millis(options.timeLimit())
-                        + ".");
+                "The body of a request with an Idempotency-Key must arrive within "
+                        + Texts.duration(options.timeLimit()) + ".");
     }
 
     public static Problem responseTooLarge(IdempotencyOptions options) {
@@ -91,7 +91,7 @@ public final class Problem extends RuntimeException {
     public static Problem timeLimit(IdempotencyOptions options) {
         return new Problem(
                 Type.TIME_LIMIT,
-                "The response was not complete within " + Texts.millis(options.timeLimit())
+                "The response was not complete within " + Texts.duration(options.timeLimit())
                         + ", so the request was rolled back.");
     }
 

@@ -214,7 +214,7 @@ class AttemptTest {
         assertThat(first.failed(new IllegalStateException())).isEmpty();
         assertThat(first.failed(FencingGuardException.stillRunning("inner", new RuntimeException())))
                 .isEmpty();
-        assertProblem(first.failed(Problem.timeLimit(OPTIONS)).orElseThrow(), 503, "within 30000 ms");
+        assertProblem(first.failed(Problem.timeLimit(OPTIONS)).orElseThrow(), 503, "within 30s");
     }
 
     @Test

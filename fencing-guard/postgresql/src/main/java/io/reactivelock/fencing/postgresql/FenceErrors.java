@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.shared.internal.Texts;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -208,7 +209,7 @@ public final class FenceErrors {
      */
     public static FencingGuardException noConnection(String what, FencingGuardOptions options) {
         return new FencingGuardException(
-                Kind.TRANSIENT, what + ": no connection within " + options.replyTimeout(), null);
+                Kind.TRANSIENT, what + ": no connection within " + Texts.duration(options.replyTimeout()), null);
     }
 
     /**

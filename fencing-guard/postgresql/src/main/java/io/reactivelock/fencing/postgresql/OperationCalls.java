@@ -2,6 +2,7 @@ package io.reactivelock.fencing.postgresql;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.List;
 
@@ -54,7 +55,7 @@ public final class OperationCalls {
         FenceArguments.requireName("resource", resource);
         long seconds = OperationLimits.ageInSeconds(age);
         return new FenceCall(
-                "deletion of operations of '" + excerpt(resource) + "' older than " + age,
+                "deletion of operations of '" + excerpt(resource) + "' older than " + Texts.duration(age),
                 FORGET,
                 0,
                 List.of(resource, seconds, most));

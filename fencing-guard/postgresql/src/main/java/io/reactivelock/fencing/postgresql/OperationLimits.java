@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.postgresql;
 
 import io.reactivelock.shared.internal.Checks;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -27,7 +28,7 @@ public final class OperationLimits {
         Objects.requireNonNull(value, "max wait");
         if (value.compareTo(Duration.ofMillis(1)) < 0 || value.compareTo(replyTimeout) >= 0) {
             throw new IllegalArgumentException("max wait must be at least 1 ms and shorter than the reply timeout ("
-                    + replyTimeout + "), but was " + value);
+                    + Texts.duration(replyTimeout) + "), but was " + Texts.duration(value));
         }
     }
 
@@ -66,7 +67,7 @@ public final class OperationLimits {
 
     private static void requireAge(Duration age) {
         if (age.toSeconds() < 1) {
-            throw new IllegalArgumentException("age must be at least 1 second, but was " + age);
+            throw new IllegalArgumentException("age must be at least 1 second, but was " + Texts.duration(age));
         }
     }
 }

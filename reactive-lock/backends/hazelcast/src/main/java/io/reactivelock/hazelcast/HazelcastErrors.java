@@ -31,7 +31,7 @@ final class HazelcastErrors {
         return new LockBackendException(
                 name,
                 Kind.UNKNOWN,
-                "Hazelcast: the CP subsystem did not reply within " + Texts.millis(timeout) + "."
+                "Hazelcast: the CP subsystem did not reply within " + Texts.duration(timeout) + "."
                         + " It is unreachable, is starting, or has lost its majority, as after a rolling restart."
                         + " After each restart, call promoteToCPMember() on the new member, and removeCPMember()"
                         + " for a crashed one. If the majority is gone, stop all lock holders and call reset(),"

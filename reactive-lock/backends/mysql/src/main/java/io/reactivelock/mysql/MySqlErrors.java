@@ -49,7 +49,7 @@ final class MySqlErrors {
         }
         return error instanceof TimeoutException
                 ? new LockBackendException(
-                        what, Kind.UNKNOWN, "no reply from MySQL within " + Texts.millis(timeout), null)
+                        what, Kind.UNKNOWN, "no reply from MySQL within " + Texts.duration(timeout), null)
                 : ofStatement(what, error);
     }
 
@@ -57,7 +57,7 @@ final class MySqlErrors {
         return new LockBackendException(
                 what,
                 Kind.TRANSIENT,
-                "no connection to MySQL within " + Texts.millis(within)
+                "no connection to MySQL within " + Texts.duration(within)
                         + "; the pool is exhausted, or the server does not answer",
                 null);
     }

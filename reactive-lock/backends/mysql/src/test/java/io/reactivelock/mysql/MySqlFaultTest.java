@@ -102,7 +102,7 @@ class MySqlFaultTest implements NetworkFaultContract {
         fails(
                 patient.replyTimeout(Duration.ofSeconds(1)).tryAcquire(command("a", holder())),
                 Kind.UNKNOWN,
-                "no reply from MySQL within 1000 ms");
+                "no reply from MySQL within 1s");
 
         await(
                 "the lock was granted",

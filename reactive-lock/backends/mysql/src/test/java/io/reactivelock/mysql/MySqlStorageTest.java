@@ -251,6 +251,6 @@ class MySqlStorageTest {
         assertThat(fixture.database.execute("SELECT kind FROM reactive_lock_signal"))
                 .containsExactly("loss");
         assertThat(token(fixture.tryAcquire("old", holder()))).isGreaterThan(7);
-        assertThatThrownBy(() -> fixture.backend.clean(Duration.ofSeconds(59))).hasMessageContaining("from PT1M");
+        assertThatThrownBy(() -> fixture.backend.clean(Duration.ofSeconds(59))).hasMessageContaining("from 1m");
     }
 }

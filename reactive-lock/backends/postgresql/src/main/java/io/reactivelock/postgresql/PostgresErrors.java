@@ -65,7 +65,7 @@ final class PostgresErrors {
         return new LockBackendException(
                 what,
                 Kind.TRANSIENT,
-                "no connection to PostgreSQL within " + Texts.millis(within)
+                "no connection to PostgreSQL within " + Texts.duration(within)
                         + "; the pool is exhausted, or the server does not answer",
                 null);
     }
@@ -128,7 +128,7 @@ final class PostgresErrors {
 
     private static LockBackendException noReply(String what, Duration within) {
         return new LockBackendException(
-                what, Kind.UNKNOWN, "no reply from PostgreSQL within " + Texts.millis(within), null);
+                what, Kind.UNKNOWN, "no reply from PostgreSQL within " + Texts.duration(within), null);
     }
 
     /** Returns the error that a write would get, for a read that has reached a read-only server. */

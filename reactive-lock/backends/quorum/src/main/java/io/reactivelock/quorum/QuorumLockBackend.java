@@ -1,6 +1,7 @@
 package io.reactivelock.quorum;
 
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.Checks;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -103,10 +104,7 @@ public final class QuorumLockBackend implements LockBackend {
      * @throws IllegalArgumentException if the value is out of range
      */
     public QuorumLockBackend replyTimeout(Duration value) {
-        if (value.compareTo(MIN_REPLY_TIMEOUT) < 0 || value.compareTo(MAX_REPLY_TIMEOUT) > 0) {
-            throw new IllegalArgumentException("replyTimeout must be between " + MIN_REPLY_TIMEOUT + " and "
-                    + MAX_REPLY_TIMEOUT + ", but was " + value);
-        }
+        Checks.inRange("replyTimeout", value, MIN_REPLY_TIMEOUT, MAX_REPLY_TIMEOUT);
         return new QuorumLockBackend(
                 members.all().stream().map(member -> member.backend).toList(), value);
     }

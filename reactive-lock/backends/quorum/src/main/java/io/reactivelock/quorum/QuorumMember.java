@@ -2,6 +2,7 @@ package io.reactivelock.quorum;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Granted;
@@ -185,6 +186,7 @@ final class QuorumMember {
     }
 
     private LockBackendException silent(String name) {
-        return new LockBackendException(name, Kind.UNKNOWN, "a server did not reply within " + replyTimeout, null);
+        return new LockBackendException(
+                name, Kind.UNKNOWN, "a server did not reply within " + Texts.duration(replyTimeout), null);
     }
 }

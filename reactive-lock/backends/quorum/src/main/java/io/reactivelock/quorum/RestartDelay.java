@@ -2,6 +2,7 @@ package io.reactivelock.quorum;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.DelegatingLockBackend;
@@ -43,7 +44,7 @@ public final class RestartDelay extends DelegatingLockBackend {
      */
     public static RestartDelay of(LockBackend backend, Mono<Duration> uptime, Duration delay) {
         if (Objects.requireNonNull(delay, "delay").isNegative()) {
-            throw new IllegalArgumentException("delay must be zero or more, but was " + delay);
+            throw new IllegalArgumentException("delay must be zero or more, but was " + Texts.duration(delay));
         }
         return new RestartDelay(backend, Objects.requireNonNull(uptime, "uptime"), delay);
     }
@@ -62,7 +63,7 @@ public final class RestartDelay extends DelegatingLockBackend {
                 .switchIfEmpty(Mono.error(() -> new LockBackendException(
                         command.name(),
                         Kind.TRANSIENT,
-                        "the server started less than " + delay + " ago and grants no locks yet",
+                        "the server started less than " + Texts.duration(delay) + " ago and grants no locks yet",
                         null)))
                 .then()
                 .onErrorResume(e -> backend()

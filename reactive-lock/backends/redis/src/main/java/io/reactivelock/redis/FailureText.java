@@ -52,6 +52,6 @@ final class FailureText {
                 .replaceFirst("")
                 .replace("/<unresolved>", "")
                 .strip();
-        return Texts.shortened(text);
+        return Texts.excerpt(text);
     }
 }

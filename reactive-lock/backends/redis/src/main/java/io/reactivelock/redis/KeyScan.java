@@ -9,6 +9,7 @@ import io.lettuce.core.output.CommandOutput;
 import io.lettuce.core.protocol.AsyncCommand;
 import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
+import io.reactivelock.shared.internal.Texts;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +53,7 @@ final class KeyScan {
         Matcher parts = CURSOR.matcher(cursor);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
-                    "a cursor must come from the previous step, but was '%.100s'".formatted(cursor));
+                    "a cursor must come from the previous step, but was " + Texts.quoted(cursor));
         }
         return new Position(
                 Integer.parseUnsignedInt(parts.group(1), 16), Integer.parseInt(parts.group(2)), parts.group(3));

@@ -1,5 +1,6 @@
 package io.reactivelock.redis;
 
+import io.reactivelock.shared.internal.Checks;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.regex.Pattern;
@@ -26,7 +27,7 @@ record RedisOptions(
     RedisOptions {
         checkPrefixes(keyPrefix, legacyKeyPrefix);
         checkRetention(retention);
-        checkClaimTime(claimTime);
+        Checks.inRange("claim time", claimTime, MIN_CLAIM_TIME, MAX_CLAIM_TIME);
     }
 
     RedisOptions withPrefixes(String prefix, @Nullable String legacyPrefix) {
@@ -67,15 +68,8 @@ record RedisOptions(
     private static void checkRetention(Duration value) {
         boolean isWhole = value.equals(Duration.ofSeconds(value.toSeconds()));
         if (value.compareTo(MIN_RETENTION) < 0 || value.compareTo(MAX_RETENTION) > 0 || !isWhole) {
-            throw new IllegalArgumentException("the retention is from " + MIN_RETENTION + " to " + MAX_RETENTION
-                    + " in whole seconds, not " + value);
-        }
-    }
-
-    private static void checkClaimTime(Duration value) {
-        if (value.compareTo(MIN_CLAIM_TIME) < 0 || value.compareTo(MAX_CLAIM_TIME) > 0) {
-            throw new IllegalArgumentException(
-                    "the claim time is from " + MIN_CLAIM_TIME + " to " + MAX_CLAIM_TIME + ", not " + value);
+            throw new IllegalArgumentException("the retention is from " + Texts.duration(MIN_RETENTION) + " to "
+                    + Texts.duration(MAX_RETENTION) + " in whole seconds, not " + Texts.duration(value));
         }
     }
 }

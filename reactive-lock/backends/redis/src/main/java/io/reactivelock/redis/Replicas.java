@@ -3,6 +3,7 @@ package io.reactivelock.redis;
 import io.lettuce.core.api.StatefulConnection;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.LockBackend;
@@ -29,7 +30,8 @@ final class Replicas {
             throw new IllegalArgumentException("the number of replicas is 1 or more, not " + replicas);
         }
         if (timeout.compareTo(MIN_TIMEOUT) < 0) {
-            throw new IllegalArgumentException("the wait for replicas is at least " + MIN_TIMEOUT + ", not " + timeout);
+            throw new IllegalArgumentException("the wait for replicas is at least " + Texts.duration(MIN_TIMEOUT)
+                    + ", not " + Texts.duration(timeout));
         }
         if (connections.topology == RedisTopology.CLUSTER) {
             throw new IllegalStateException(
@@ -76,8 +78,8 @@ final class Replicas {
         return new LockBackendException(
                 lockName,
                 Kind.TRANSIENT,
-                "fewer than " + replicas + " replicas had the grant within " + timeout.toMillis()
-                        + " ms, so it was given back",
+                "fewer than " + replicas + " replicas had the grant within " + Texts.duration(timeout)
+                        + ", so it was given back",
                 null);
     }
 

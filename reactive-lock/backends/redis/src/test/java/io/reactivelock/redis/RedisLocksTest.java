@@ -197,7 +197,7 @@ class RedisLocksTest {
         for (Duration wrong : List.of(Duration.ofSeconds(59), Duration.ofDays(101), Duration.ofMillis(60_001))) {
             assertThatThrownBy(() -> fixture.backend.retention(wrong))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("the retention is from PT1M to PT2400H in whole seconds");
+                    .hasMessageContaining("the retention is from 1m to 100 days in whole seconds");
         }
     }
 

@@ -172,7 +172,7 @@ class RedisWaitQueueTest {
         for (Duration wrong : List.of(Duration.ofMillis(9), Duration.ofSeconds(61))) {
             assertThatThrownBy(() -> fixture.backend.claimTime(wrong))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("the claim time is from PT0.01S to PT1M");
+                    .hasMessageContaining("claim time must be from 10ms to 1m");
         }
     }
 

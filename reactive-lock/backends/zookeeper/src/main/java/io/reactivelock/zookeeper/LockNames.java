@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import java.net.URLDecoder;
 import java.util.List;
 import java.util.NavigableSet;
@@ -53,7 +54,7 @@ final class LockNames {
             String last = parts.matches() ? decoded(parts.group(2)) : null;
             if (last == null) {
                 throw new IllegalArgumentException(
-                        "cursor must come from the previous step, but was '%.200s'".formatted(text));
+                        "cursor must come from the previous step, but was " + Texts.quoted(text));
             }
             return new Cursor(Long.parseUnsignedLong(parts.group(1), 16), last);
         }

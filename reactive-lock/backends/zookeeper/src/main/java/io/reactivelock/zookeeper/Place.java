@@ -3,6 +3,7 @@ package io.reactivelock.zookeeper;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
@@ -319,8 +320,9 @@ final class Place {
         if (!attempts.isEmpty() && !longest.isZero() && command.leaseTime().compareTo(longest) > 0) {
             leave(error(
                     Kind.PERMANENT,
-                    "leaseTime must be at most " + longest + " (three quarters of the negotiated session timeout),"
-                            + " but was " + command.leaseTime()));
+                    "leaseTime must be at most " + Texts.duration(longest)
+                            + " (three quarters of the negotiated session timeout)," + " but was "
+                            + Texts.duration(command.leaseTime())));
         } else if (node != null && read.position(node.node()) < 0) {
             lose(step);
         }

@@ -2,6 +2,7 @@ package io.reactivelock.zookeeper;
 
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
+import io.reactivelock.shared.internal.Checks;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -134,10 +135,7 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
      * @throws IllegalArgumentException if the value is out of range
      */
     public ZooKeeperLockBackend sessionTimeout(Duration value) {
-        if (value.compareTo(MIN_SESSION_TIMEOUT) < 0 || value.compareTo(MAX_SESSION_TIMEOUT) > 0) {
-            throw new IllegalArgumentException("sessionTimeout must be from " + MIN_SESSION_TIMEOUT + " to "
-                    + MAX_SESSION_TIMEOUT + ", but was " + value);
-        }
+        Checks.inRange("sessionTimeout", value, MIN_SESSION_TIMEOUT, MAX_SESSION_TIMEOUT);
         return new ZooKeeperLockBackend(connector, value, acl);
     }
 

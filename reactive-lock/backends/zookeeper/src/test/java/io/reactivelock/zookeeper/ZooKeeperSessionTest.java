@@ -220,7 +220,7 @@ class ZooKeeperSessionTest {
                     .isInstanceOfSatisfying(
                             LockBackendException.class,
                             e -> assertThat(e.kind()).isEqualTo(Kind.PERMANENT))
-                    .hasMessageContaining("at most PT7M30S"); // the servers allow ten minutes
+                    .hasMessageContaining("at most 450s"); // the servers allow ten minutes
         }
 
         assertThat(fixture.nodes(name)).isEmpty();

@@ -10,7 +10,7 @@ public final class Checks {
     /** Returns the value if it is in the range, which includes both ends. */
     public static Duration inRange(String name, Duration value, Duration min, Duration max) {
         if (Objects.requireNonNull(value, name).compareTo(min) < 0 || value.compareTo(max) > 0) {
-            throw outOfRange(name, value, min, max);
+            throw outOfRange(name, Texts.duration(value), Texts.duration(min), Texts.duration(max));
         }
         return value;
     }

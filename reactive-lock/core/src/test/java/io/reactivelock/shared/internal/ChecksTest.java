@@ -27,7 +27,7 @@ class ChecksTest {
         assertThatIllegalArgumentException().isThrownBy(() -> Checks.inRange("size", 10, 1, 9));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Checks.inRange("wait", Duration.ZERO, MIN, MAX))
-                .withMessage("wait must be from PT1S to PT9S, but was PT0S");
+                .withMessage("wait must be from 1s to 9s, but was 0ms");
         assertThatIllegalArgumentException().isThrownBy(() -> Checks.inRange("wait", MAX.plusNanos(1), MIN, MAX));
     }
 

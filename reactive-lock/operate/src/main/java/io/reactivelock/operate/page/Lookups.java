@@ -1,6 +1,7 @@
 package io.reactivelock.operate.page;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -47,8 +48,8 @@ record Lookups(LockSource source, ClientInfoCache clients, PageViewer viewer) {
         if (!source.operations().hasGuard()) {
             return Mono.just(new Json().put("state", "unguarded"));
         }
-        Mono<FencingToken> silence = Mono.error(() ->
-                new TimeoutException("the guard's storage did not reply within " + FENCE_TIME.toSeconds() + " s"));
+        Mono<FencingToken> silence = Mono.error(
+                () -> new TimeoutException("the guard's storage did not reply within " + Texts.duration(FENCE_TIME)));
         return source.operations()
                 .fence(name)
                 .timeout(FENCE_TIME, silence, source.operations().scheduler())

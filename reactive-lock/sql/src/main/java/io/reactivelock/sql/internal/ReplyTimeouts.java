@@ -1,5 +1,6 @@
 package io.reactivelock.sql.internal;
 
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -42,7 +43,7 @@ public final class ReplyTimeouts {
     }
 
     TimeoutException timeout() {
-        return new TimeoutException("no reply within " + length);
+        return new TimeoutException("no reply within " + Texts.duration(length));
     }
 
     /** Begins a wait, unless it has already ended. */

@@ -5,6 +5,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcTimeoutException;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.Statement;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -44,7 +45,9 @@ public final class SqlServerConnections {
 
     private Throwable ofConnecting(NoConnectionException failure) {
         Throwable cause = failure.getCause();
-        return cause == null ? new R2dbcTimeoutException("no connection within " + connectTimeout) : cause;
+        return cause == null
+                ? new R2dbcTimeoutException("no connection within " + Texts.duration(connectTimeout))
+                : cause;
     }
 
     /** Runs a statement with parameters. The driver sends it by {@code sp_executesql}, which undoes the {@code SET}. */
@@ -77,7 +80,7 @@ public final class SqlServerConnections {
                         .collectList())
                 .onErrorMap(
                         TimeoutException.class,
-                        e -> new R2dbcTimeoutException("no reply within " + timeouts.length(), e));
+                        e -> new R2dbcTimeoutException("no reply within " + Texts.duration(timeouts.length()), e));
     }
 
     /** Ends the session, so the server rolls back its transaction. The pool drops the connection on its return. */

@@ -55,7 +55,7 @@ public final class SqlValues {
     /** Returns the beginning of a driver's message, for the backend's own message. */
     public static String quote(Throwable error) {
         String said = Objects.toString(error.getMessage(), error.toString()).replace("/<unresolved>", "");
-        return Texts.shortened(said);
+        return Texts.excerpt(said);
     }
 
     /** Appends a byte that no text in UTF-8 has, so the result sorts after all names of the prefix. */

@@ -32,7 +32,7 @@ class SqlServerConnectionsTest {
                         .execute("SELECT 1"))
                 .expectSubscription()
                 .expectNoEvent(Duration.ofSeconds(30))
-                .expectErrorMessage("no connection within PT30S")
+                .expectErrorMessage("no connection within 30s")
                 .verify(Duration.ofMinutes(2));
     }
 }

@@ -8,6 +8,7 @@ import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Problem;
 import io.reactivelock.idempotency.internal.Response;
 import io.reactivelock.pgguard.internal.Futures;
+import io.reactivelock.shared.internal.Texts;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -65,7 +66,7 @@ final class Exchange {
         private static final long serialVersionUID = 1L;
 
         Late(IdempotencyOptions options) {
-            super("the work did not end within " + options.timeLimit() + ", so it was rolled back");
+            super("the work did not end within " + Texts.duration(options.timeLimit()) + ", so it was rolled back");
         }
     }
 

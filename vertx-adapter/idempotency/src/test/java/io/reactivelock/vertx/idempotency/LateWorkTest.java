@@ -56,7 +56,7 @@ class LateWorkTest extends ServedShop {
                 new DeploymentOptions().setThreadingModel(ThreadingModel.WORKER),
                 routes(pool, options.timeLimit(Duration.ofMillis(50)), waiting));
 
-        await(customer.post("k")).assertProblem(503, "within 50 ms");
+        await(customer.post("k")).assertProblem(503, "within 50ms");
         assertThat(await(customer.send(POST, "/", "")).status()).isEqualTo(503);
     }
 

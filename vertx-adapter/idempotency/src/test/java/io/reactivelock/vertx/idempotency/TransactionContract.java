@@ -99,7 +99,7 @@ abstract class TransactionContract extends ServedShop {
                     .compose(paid -> Promise.<IdempotentResponse>promise().future());
         });
 
-        await(hasty.post("k")).assertProblem(503, "within 200 ms");
+        await(hasty.post("k")).assertProblem(503, "within 200ms");
 
         assertThat(await(Shop.pay(await(kept.future()), sale).map("written").otherwise("rejected")))
                 .isEqualTo("rejected");

@@ -210,7 +210,7 @@ class WithAndWithoutKeyTest extends ServedShop {
         Future<Reply> reply = Customer.replyTo(endless);
         endless.write("x");
 
-        await(reply).assertProblem(408, "within 100 ms");
+        await(reply).assertProblem(408, "within 100ms");
     }
 
     private static HttpClientRequest announceLargeBody(Customer customer) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.OperationLimits;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -96,7 +97,7 @@ public final class MySqlOperations {
     /** Returns the call that deletes up to {@code most} old ids of all consumers. Its update count is their number. */
     public static FenceCall forget(Duration age, int most) {
         return new FenceCall(
-                "deletion of operations older than " + age,
+                "deletion of operations older than " + Texts.duration(age),
                 FORGET.formatted(OperationLimits.ageInSeconds(age), "", most),
                 0,
                 List.of());
@@ -107,7 +108,7 @@ public final class MySqlOperations {
         // a literal, so that the statement needs no preparation and can be sent as plain text
         String ofConsumer = " AND resource = X'" + MySqlArguments.name("resource", consumer) + "'";
         return new FenceCall(
-                "deletion of operations of '" + excerpt(consumer) + "' older than " + age,
+                "deletion of operations of '" + excerpt(consumer) + "' older than " + Texts.duration(age),
                 FORGET.formatted(OperationLimits.ageInSeconds(age), ofConsumer, most),
                 0,
                 List.of());

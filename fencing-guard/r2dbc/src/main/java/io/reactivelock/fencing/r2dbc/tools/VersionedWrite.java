@@ -5,6 +5,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -67,7 +68,7 @@ public final class VersionedWrite {
     public VersionedWrite attempts(int attempts, Duration shortest, Duration longest) {
         if (attempts < 1 || shortest.isZero() || shortest.isNegative() || longest.compareTo(shortest) < 0) {
             throw new IllegalArgumentException("attempts must be 1 or more and 0 < shortest <= longest, but were "
-                    + attempts + ", " + shortest + " and " + longest);
+                    + attempts + ", " + Texts.duration(shortest) + " and " + Texts.duration(longest));
         }
         return new VersionedWrite(tools, new FullJitter(attempts, shortest, longest));
     }

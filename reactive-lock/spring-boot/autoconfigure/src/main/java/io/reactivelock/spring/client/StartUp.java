@@ -1,6 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spring.client.ReactiveLockProperties.WarmUp;
 import java.time.Duration;
 import java.util.function.Function;
@@ -63,7 +64,8 @@ final class StartUp {
         }
 
         private Mono<Void> connected() {
-            Mono<Void> late = Mono.error(() -> StartupException.unreachable("no connection within " + timeout, null));
+            Mono<Void> late = Mono.error(
+                    () -> StartupException.unreachable("no connection within " + Texts.duration(timeout), null));
             return client.connect()
                     .timeout(timeout, late)
                     .onErrorMap(e -> e instanceof StartupException

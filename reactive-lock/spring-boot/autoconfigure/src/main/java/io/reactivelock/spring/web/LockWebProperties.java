@@ -1,5 +1,6 @@
 package io.reactivelock.spring.web;
 
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -18,7 +19,7 @@ record LockWebProperties(
     LockWebProperties {
         if (retryAfter.isNegative() || retryAfter.isZero()) {
             throw new IllegalArgumentException(
-                    "reactive-lock.web.retry-after must be more than 0, but was " + retryAfter);
+                    "reactive-lock.web.retry-after must be more than 0, but was " + Texts.duration(retryAfter));
         }
     }
 

@@ -202,11 +202,11 @@ class LockPropertiesTest {
     @CsvSource(delimiter = '|', textBlock = """
         key-prefix=a b                        | key-prefix                        | a b      | 1 to 64 letters, digits
         redis.legacy-key-prefix=lock          | redis.legacy-key-prefix           | lock     | must differ
-        redis.claim-time=1ms                  | redis.claim-time                  | PT0.001S | claim time is from
+        redis.claim-time=1ms                  | redis.claim-time                  | PT0.001S | Claim time must be from
         replicas.timeout=0s                   | replicas.timeout                  | PT0S     | at least
         replicas.count=-1                     | replicas.count                    | -1       | 1 or more, not -1
-        fencing.lock-timeout=1m               | fencing.lock-timeout              | PT1M     | longer than the lock timeout (PT1M), but was PT30S
-        fencing.reply-timeout=4s              | fencing.reply-timeout             | PT4S     | longer than the lock timeout (PT5S), but was PT4S
+        fencing.lock-timeout=1m               | fencing.lock-timeout              | PT1M     | longer than the lock timeout (1m), but was 30s
+        fencing.reply-timeout=4s              | fencing.reply-timeout             | PT4S     | longer than the lock timeout (5s), but was 4s
         fencing.idle-in-transaction-timeout=0 | fencing.idle-in-transaction-timeout | PT0S   | Idle-in-transaction timeout must be from
         fencing.grants=0                      | fencing.grants                    | 0        | 1 or more, but was 0
         """)

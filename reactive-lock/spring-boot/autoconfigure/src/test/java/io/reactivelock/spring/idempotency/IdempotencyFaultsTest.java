@@ -83,7 +83,7 @@ class IdempotencyFaultsTest {
             sleeping.handle(exchange -> hasty.sales
                     .add(sleeping.id)
                     .then(hasty.sql.sql("SELECT pg_sleep(3600)").then().doOnSubscribe(s -> asleep.complete(null))));
-            assertThat(sendUntil(asleep, hasty, sleeping).body()).contains("not complete within 1000 ms");
+            assertThat(sendUntil(asleep, hasty, sleeping).body()).contains("not complete within 1s");
             assertRunsAgain(sleeping);
 
             try (Socket endless = new Socket("localhost", hasty.port())) {

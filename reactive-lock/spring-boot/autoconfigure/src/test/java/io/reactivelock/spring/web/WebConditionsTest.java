@@ -45,7 +45,7 @@ class WebConditionsTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .rootCause()
-                        .hasMessageContaining("reactive-lock.web.retry-after must be more than 0, but was PT0S"));
+                        .hasMessageContaining("reactive-lock.web.retry-after must be more than 0, but was 0ms"));
     }
 
     @Test
