@@ -179,7 +179,7 @@ class LauncherTest {
 
         rlock.signal("QUIT");
 
-        Scene.await("a second dump", () -> rlock.err().contains("Supervision.watch"));
+        Scene.await("a second dump", () -> rlock.err().contains("SupervisedRun.watch"));
         scene.stop();
         assertThat(rlock.code()).isZero();
         assertThat(rlock.out()).isEmpty();
