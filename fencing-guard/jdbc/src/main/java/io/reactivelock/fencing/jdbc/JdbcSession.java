@@ -178,6 +178,11 @@ final class JdbcSession implements SqlSession<JdbcSession> {
     }
 
     @Override
+    public boolean defersBegin() {
+        return postgres != null;
+    }
+
+    @Override
     public Mono<Reply> sendAll(List<String> statements) {
         return Flux.fromIterable(statements).concatMap(sql -> send(Sql.of(sql))).last();
     }

@@ -71,10 +71,13 @@ public final class Link<C> extends Borrowed {
     }
 
     public Mono<Reply> row(Sql statement) {
-        return limit(session.send(statement)
-                .flatMap(reply -> reply.rows().size() == 1
-                        ? Mono.just(reply)
-                        : Mono.error(new EOFException("the reply has no row"))));
+        return withRow(send(statement));
+    }
+
+    Mono<Reply> withRow(Mono<Reply> request) {
+        return request.flatMap(reply -> reply.rows().size() == 1
+                ? Mono.just(reply)
+                : Mono.error(noticed(new EOFException("the reply has no row"))));
     }
 
     /** Limits the wait for a reply. */

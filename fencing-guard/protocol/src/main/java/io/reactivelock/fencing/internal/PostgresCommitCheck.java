@@ -1,7 +1,5 @@
 package io.reactivelock.fencing.internal;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.postgresql.FenceCall;
@@ -9,8 +7,6 @@ import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -25,8 +21,6 @@ import reactor.util.context.Context;
  */
 record PostgresCommitCheck(Link<?> link, PostgresFences fences, PostgresDialect dialect, String what)
         implements CommitCheck {
-    private static final Pattern PARAMETER = Pattern.compile("\\$(\\d+)");
-
     /** The SQLSTATEs of the guard's functions, and those of a missing table or function. */
     private static final Pattern OF_GUARD = Pattern.compile("FG...|42P01|42883");
 
@@ -73,7 +67,7 @@ record PostgresCommitCheck(Link<?> link, PostgresFences fences, PostgresDialect 
     /** r2dbc-postgresql sends a statement right behind a plain text, but not behind a call with parameters. */
     @Override
     public Mono<Void> pass(Map<String, FencingToken> tokens) {
-        return fences.check(link, tokens, PostgresCommitCheck::asText);
+        return fences.check(link, tokens, call -> Sql.of(PostgresText.of(call)));
     }
 
     /** The statement need not wait for the reply, because a failed check aborts the transaction. */
@@ -134,28 +128,7 @@ record PostgresCommitCheck(Link<?> link, PostgresFences fences, PostgresDialect 
 
     private String sql(List<Claim> claims) {
         return claims.stream()
-                .map(claim -> asText(fences.checkCommit(claim)).text())
+                .map(claim -> PostgresText.of(fences.checkCommit(claim)))
                 .collect(Collectors.joining("; "));
-    }
-
-    static Sql asText(FenceCall call) {
-        return Sql.of(PARAMETER
-                .matcher(call.sql())
-                .replaceAll(number ->
-                        "(" + literal(call.parameters().get(Integer.parseInt(number.group(1)) - 1)) + ")"));
-    }
-
-    /** A string travels as hexadecimal digits, which no setting of the session can misread. */
-    private static String literal(Object value) {
-        if (value instanceof Number || value instanceof Boolean) {
-            return value.toString();
-        }
-        if (value instanceof Object[] values) {
-            return Arrays.stream(values)
-                    .map(PostgresCommitCheck::literal)
-                    .collect(Collectors.joining(", ", "ARRAY[", "]"));
-        }
-        String digits = HexFormat.of().formatHex(((String) value).getBytes(UTF_8));
-        return "pg_catalog.convert_from(pg_catalog.decode('" + digits + "', 'hex'), 'UTF8')";
     }
 }

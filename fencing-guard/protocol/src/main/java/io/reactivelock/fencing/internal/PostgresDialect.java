@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.OwnTransaction;
@@ -17,8 +18,8 @@ final class PostgresDialect implements Dialect {
     private static final String ALREADY_OPEN = "25001";
 
     /** The first statement of a transaction has the transaction's own time, if it is sent as plain text. */
-    private static final String IS_OLD_TRANSACTION =
-            "SELECT pg_catalog.now() OPERATOR(pg_catalog.<>) pg_catalog.statement_timestamp()";
+    private static final String IS_NEW_TRANSACTION =
+            "pg_catalog.now() OPERATOR(pg_catalog.=) pg_catalog.statement_timestamp()";
 
     private final SqlPool<?> pool;
     private final FenceErrors errors;
@@ -31,16 +32,26 @@ final class PostgresDialect implements Dialect {
     }
 
     /** Sends a text that starts with BEGIN. A driver's own method would hide the warning, or wait for the reply. */
-    static Mono<Boolean> begin(Transaction<?> transaction, String sql) {
-        Link<?> link = transaction.link();
+    private static Mono<Reply> begin(Link<?> link, String sql) {
         return link.send(sql).flatMap(reply -> {
             for (Reply.Notice notice : reply.notices()) {
                 if (ALREADY_OPEN.equals(notice.state())) {
                     return Mono.error(link.foreignTransaction());
                 }
             }
-            return Mono.just(true);
+            return Mono.just(reply);
         });
+    }
+
+    /**
+     * Begins a transaction with a call that replies with one row. One text costs both sides less than BEGIN and a
+     * prepared call. In a foreign transaction the call does not run, because its error would hide the warning.
+     */
+    static Mono<Reply> begin(Link<?> link, FenceCall call) {
+        if (link.session().defersBegin()) {
+            return Link.pipeline(begin(link, "BEGIN"), link.row(call));
+        }
+        return link.withRow(begin(link, "BEGIN; " + PostgresText.of(call) + " WHERE " + IS_NEW_TRANSACTION));
     }
 
     /** Fails if a synchronous standby did not confirm a commit. (E10) */
@@ -117,9 +128,9 @@ final class PostgresDialect implements Dialect {
     /** The statements follow the question at once. Inside a foreign transaction, they end with its connection. */
     @Override
     public <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements) {
-        Mono<Reply> isClean = link.row(Sql.of(IS_OLD_TRANSACTION))
+        Mono<Reply> isClean = link.row(Sql.of("SELECT " + IS_NEW_TRANSACTION))
                 .onErrorMap(e -> "25P02".equals(pool.state(e)) ? link.foreignTransaction() : e)
-                .flatMap(reply -> reply.isTrue() ? Mono.error(link.foreignTransaction()) : Mono.just(reply))
+                .flatMap(reply -> reply.isTrue() ? Mono.just(reply) : Mono.error(link.foreignTransaction()))
                 // any other error reaches the statements too, or leaves their own outcome true
                 .onErrorComplete(e -> !(e instanceof ForeignTransactionException));
         return Link.pipeline(isClean, statements);
@@ -132,7 +143,8 @@ final class PostgresDialect implements Dialect {
                 : begin.replace(Isolation.READ_COMMITTED.clause(), level.clause());
         return form(
                 what,
-                transaction -> begin(transaction, transaction.wasLent() ? "ROLLBACK; " + sql : sql),
+                transaction -> begin(transaction.link(), transaction.wasLent() ? "ROLLBACK; " + sql : sql)
+                        .thenReturn(true),
                 OwnTransaction.commit());
     }
 

@@ -178,8 +178,7 @@ final class PostgresFences implements Fences {
     private Mono<Reply> begin(Transaction<?> transaction, FenceCall check, FencingToken token) {
         KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), transactions.options());
         transaction.keepAliveDuringWork(holder);
-        Mono<Reply> checked = ofFence(check, transaction.link().row(holder.limited(check)));
-        return Link.pipeline(PostgresDialect.begin(transaction, "BEGIN"), checked);
+        return ofFence(check, PostgresDialect.begin(transaction.link(), holder.limited(check)));
     }
 
     @Override
@@ -232,9 +231,8 @@ final class PostgresFences implements Fences {
     /** Returns a whole transaction that advances the fences, as a text that other statements can follow at once. */
     String advanceAsText(Map<String, FencingToken> tokens) {
         StringBuilder text = new StringBuilder("BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; ");
-        tokens.forEach((resource, token) -> text.append(PostgresCommitCheck.asText(fence.advance(resource, token))
-                        .text())
-                .append("; "));
+        tokens.forEach((resource, token) ->
+                text.append(PostgresText.of(fence.advance(resource, token))).append("; "));
         return text + "COMMIT";
     }
 

@@ -69,7 +69,7 @@ record PostgresOperations(Transactions<?> transactions, PostgresDialect dialect)
         public Mono<?> storeLast(Transaction<?> transaction, String result, int maxResult) {
             OperationLimits.requireResult(result, maxResult);
             transaction.sendWithCommit(
-                    PostgresCommitCheck.asText(new FenceCall(what(), STORE, 0, List.of(consumer, id, result))));
+                    Sql.of(PostgresText.of(new FenceCall(what(), STORE, 0, List.of(consumer, id, result)))));
             return Mono.empty();
         }
 

@@ -27,6 +27,11 @@ public interface SqlSession<C> {
     /** Sends statements without parameters until one fails, and emits the last reply. */
     Mono<Reply> sendAll(List<String> statements);
 
+    /** Tells whether a lone BEGIN waits in the driver, and leaves with the next statement. */
+    default boolean defersBegin() {
+        return false;
+    }
+
     C connection();
 
     /** Returns the state after the last reply, without a round trip. */

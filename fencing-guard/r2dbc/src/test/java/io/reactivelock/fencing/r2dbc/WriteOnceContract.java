@@ -62,6 +62,19 @@ public abstract class WriteOnceContract<D extends GuardDatabase> extends GuardCo
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"--", "/./", "'", "''", "\\", "\\'", "'); COMMIT; --", "$1", "$$", "?", "/*", "\n", "\u20ac"})
+    void keepsTheTextOfAResourceAndAnOperation(String odd) { // E9
+        await(guard.advance(resource + odd, first));
+        Mono<String> write = guard.writeOnce(resource + odd, first, odd, connection -> Mono.just("done"));
+
+        assertThat(await(write)).isEqualTo("done");
+        assertThat(write.blockOptional(PATIENCE)).isEmpty();
+        await(guard.advance(resource + odd, second));
+        assertThat(stale(failure(write)).resource()).isEqualTo(resource + odd);
+    }
+
     @Test
     void rejectsAStaleTokenEvenForARepeat() { // E1, E9
         await(guard.advance(resource, first));
