@@ -27,10 +27,7 @@ import org.springframework.context.annotation.ImportRuntimeHints;
             PostgresLockAutoConfiguration.class,
             RedisLockAutoConfiguration.class
         },
-        // Spring evaluates the conditions of all classes with a common import at the first of them, R2DBC's too.
         afterName = {
-            "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
-            "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration"
         })

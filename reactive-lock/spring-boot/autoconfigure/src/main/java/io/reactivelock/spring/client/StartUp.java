@@ -8,13 +8,12 @@ import java.util.function.Function;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
-import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportSelector;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.Ordered;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
@@ -109,9 +108,23 @@ final class StartUp {
         }
     }
 
-    /** Configuration that creates database initializers before the beans that depend on them. */
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(DatabaseInitializationDependencyConfigurer.class)
-    @Import(DatabaseInitializationDependencyConfigurer.class)
-    static class DatabaseInitializationOrder {}
+    /**
+     * Creates database initializers before the beans that depend on them. It must not be a configuration class: Spring
+     * evaluates the conditions of all importers of such a class at the first of them, before their pools exist.
+     */
+    static final class DatabaseInitializationOrder implements ImportSelector {
+        private static final String CONFIGURER =
+                "org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer";
+
+        private final ClassLoader classes;
+
+        DatabaseInitializationOrder(ClassLoader classes) {
+            this.classes = classes;
+        }
+
+        @Override
+        public String[] selectImports(AnnotationMetadata importer) {
+            return ClassUtils.isPresent(CONFIGURER, classes) ? new String[] {CONFIGURER} : new String[0];
+        }
+    }
 }
