@@ -75,6 +75,7 @@ class RedisFaultTest implements NetworkFaultContract {
     private TcpProxy proxy;
     private RedisClient client;
     private RedisLockBackend backend;
+    private int bytesBetweenCuts = 11;
 
     @BeforeEach
     void open() {
@@ -121,7 +122,17 @@ class RedisFaultTest implements NetworkFaultContract {
 
     @Override
     public int bytesBetweenCuts() {
-        return 1;
+        return bytesBetweenCuts;
+    }
+
+    @Tag("nightly")
+    @ParameterizedTest
+    @EnumSource
+    @DisplayName("A2: the contract's cuts hold at every single byte")
+    void survivesACutAtEveryByte(Cut cut) {
+        bytesBetweenCuts = 1;
+        acquiresOnce(cut);
+        renewsTruly(cut);
     }
 
     @ParameterizedTest
