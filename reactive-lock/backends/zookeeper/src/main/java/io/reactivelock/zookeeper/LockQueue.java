@@ -64,11 +64,6 @@ record LockQueue(List<LockNode> nodes, boolean raised, long lastChange) {
                 lockName, Kind.PERMANENT, "the node " + container(lockName) + " has foreign data or children", null);
     }
 
-    /** Returns whether the container has no other child than this node. */
-    boolean hasOnly(LockNode node) {
-        return !raised && nodes.equals(List.of(node));
-    }
-
     /** Returns the queue after the holder has left. */
     LockQueue withoutFirst() {
         return new LockQueue(nodes.subList(1, nodes.size()), raised, lastChange);

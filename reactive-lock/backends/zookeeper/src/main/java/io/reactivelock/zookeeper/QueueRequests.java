@@ -4,7 +4,6 @@ import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.zookeeper.Requests.Created;
-import io.reactivelock.zookeeper.VacantContainers.LoneNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +37,6 @@ final class QueueRequests {
     private final Requests requests;
     private final CurrentSession<Session> waiters;
     private final QueueOrder order;
-    private final VacantContainers vacancies;
     private final WriteBatcher writes;
     private final RecentSet<String> createdContainers = new RecentSet<>(KEPT_CONTAINERS);
 
@@ -46,15 +44,12 @@ final class QueueRequests {
      * A node that this session has created.
      *
      * @param transaction the ID of the transaction that created the node
-     * @param lone null unless the node was alone in its container
      */
-    record OwnNode(
-            String container,
-            LockNode node,
-            String path,
-            long transaction,
-            @Nullable LoneNode lone,
-            boolean createdContainer) {}
+    record OwnNode(String container, LockNode node, String path, long transaction, boolean createdContainer) {
+        OwnNode(String container, Created created, boolean createdContainer) {
+            this(container, created.node(), created.path(), created.transaction(), createdContainer);
+        }
+    }
 
     /** A new node, and its queue if that is known without a further request. */
     record Entry(OwnNode node, @Nullable LockQueue queue) {}
@@ -64,7 +59,6 @@ final class QueueRequests {
         this.waiters = waiters;
         tokens = new LockTokens(requests);
         order = new QueueOrder(requests);
-        vacancies = new VacantContainers(requests);
         writes = new WriteBatcher(requests);
     }
 
@@ -91,49 +85,37 @@ final class QueueRequests {
      * @param again whether an earlier request may have created a node, which is then deleted first
      */
     Mono<Entry> enter(String lockName, Holder holder, boolean again) {
-        String container = LockQueue.container(lockName);
-        String prefix = container + "/" + LockNode.prefix(holder);
-        Mono<Entry> entry = Mono.defer(() -> {
-                    LoneNode last = vacancies.predecessor(container);
-                    return last == null
-                            ? enterAndRead(lockName, requests.create(prefix, "", CreateMode.EPHEMERAL_SEQUENTIAL))
-                            : writes.createNode(container, prefix).flatMap(node -> enterVacant(lockName, last, node));
-                })
+        String prefix = LockQueue.container(lockName) + "/" + LockNode.prefix(holder);
+        Mono<Entry> entry = Mono.defer(() -> enterAndRead(lockName, prefix, CreateMode.EPHEMERAL_SEQUENTIAL))
                 // An exhausted counter has repeated the name of an earlier node of this holder.
                 .onErrorResume(NodeExistsException.class, repeated -> enter(lockName, holder, true))
                 .onErrorResume(NoNodeException.class, missing -> enterNewContainer(lockName, holder, prefix));
         return again ? deleteNodes(lockName, holder, any -> false).then(entry) : entry;
     }
 
-    private Mono<Entry> enterAndRead(String lockName, Mono<Created> create) {
+    private Mono<Entry> enterAndRead(String lockName, String path, CreateMode mode) {
         String container = LockQueue.container(lockName);
         writes.flush(container);
-        Mono<Created> reply = sendNow(create);
+        Mono<Created> reply = sendNow(requests.create(path, "", mode));
         Mono<Requests.Children> children = sendNow(requests.children(container));
-        return reply.flatMap(created -> created.node().isExhausted()
-                ? replaceExhausted(lockName, created)
-                : children.flatMap(names -> order.of(lockName, names))
-                        .map(queue -> created.node().isInSequence() && queue.hasOnly(created.node())
-                                ? alone(container, created, false)
-                                : entry(container, created, queue))
-                        // The place must learn of its node. It then repeats the read.
-                        .onErrorResume(failed -> Mono.just(entry(container, created, null))));
+        return reply.flatMap(created -> {
+            OwnNode own = new OwnNode(container, created, false);
+            return own.node.isExhausted()
+                    ? replaceExhausted(lockName, own)
+                    : children.flatMap(names -> order.of(lockName, names))
+                            .map(queue -> new Entry(own, queue))
+                            // The place must learn of its node. It then repeats the read.
+                            .onErrorReturn(new Entry(own, null));
+        });
     }
 
-    /** Saves the read if the node's number proves that the container was empty. */
-    private Mono<Entry> enterVacant(String lockName, LoneNode last, Created created) {
-        String container = LockQueue.container(lockName);
-        if (created.node().isExhausted()) {
-            return replaceExhausted(lockName, created);
-        }
-        boolean first = created.node().isInSequence() && vacancies.provesFirst(container, last, lone(created));
-        return Mono.just(first ? alone(container, created, false) : entry(container, created, null));
-    }
-
+    /** Needs no read, because the first node of a container is alone. */
     private Mono<Entry> enterNewContainer(String lockName, Holder holder, String prefix) {
         String container = LockQueue.container(lockName);
         return writes.createNodeIn(container, prefix)
-                .map(created -> alone(container, created, true))
+                .map(created -> new Entry(
+                        new OwnNode(container, created, true),
+                        new LockQueue(List.of(created.node()), false, created.transaction())))
                 .onErrorResume(
                         NoNodeException.class, first -> createRoot(lockName).then(enter(lockName, holder, false)))
                 .onErrorResume(NodeExistsException.class, raced -> enter(lockName, holder, false));
@@ -148,27 +130,9 @@ final class QueueRequests {
     }
 
     /** Enters again with a spare number: see {@link LockNode}. */
-    private Mono<Entry> replaceExhausted(String lockName, Created exhausted) {
-        String path = exhausted.node().spare(exhausted.transaction()).path(lockName);
-        return delete(LockQueue.container(lockName), exhausted.path())
-                .flatMap(deleted -> enterAndRead(lockName, requests.create(path, "", CreateMode.EPHEMERAL)));
-    }
-
-    private static Entry entry(String container, Created created, @Nullable LockQueue queue) {
-        return new Entry(
-                new OwnNode(container, created.node(), created.path(), created.transaction(), null, false), queue);
-    }
-
-    private static Entry alone(String container, Created created, boolean createdContainer) {
-        LockNode node = created.node();
-        return new Entry(
-                new OwnNode(container, node, created.path(), created.transaction(), lone(created), createdContainer),
-                new LockQueue(List.of(node), false, created.transaction()));
-    }
-
-    private static LoneNode lone(Created created) {
-        int number = created.node().number();
-        return new LoneNode(number, number + created.numbersUsed(), created.transaction());
+    private Mono<Entry> replaceExhausted(String lockName, OwnNode exhausted) {
+        String path = exhausted.node.spare(exhausted.transaction).path(lockName);
+        return delete(exhausted).flatMap(deleted -> enterAndRead(lockName, path, CreateMode.EPHEMERAL));
     }
 
     /** Moves a waiter's node to the waiters' session. A node that has changed stays, but its waiter still waits. */
@@ -199,9 +163,7 @@ final class QueueRequests {
 
     /** Deletes a node, and emits whether it existed. Retries until the server replies or the session ends. */
     Mono<Boolean> delete(OwnNode own) {
-        LoneNode lone = own.lone;
-        Mono<Boolean> deletion = delete(own.container, own.path);
-        return lone == null ? deletion : deletion.doOnNext(existed -> vacancies.vacated(own.container, lone));
+        return delete(own.container, own.path);
     }
 
     private Mono<Boolean> delete(String container, String path) {

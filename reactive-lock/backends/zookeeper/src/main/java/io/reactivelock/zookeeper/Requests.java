@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.zookeeper.AsyncCallback.Children2Callback;
 import org.apache.zookeeper.AsyncCallback.Create2Callback;
@@ -20,7 +19,7 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.KeeperException.NodeExistsException;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
-import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.OpResult.CreateResult;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Stat;
@@ -44,13 +43,8 @@ final class Requests {
         this.acl = acl;
     }
 
-    /**
-     * A created node.
-     *
-     * @param transaction the ID of its transaction
-     * @param numbersUsed how many of the parent's sequence numbers the transaction used, starting with the node's
-     */
-    record Created(String path, long transaction, int numbersUsed) {
+    /** A created node, and the ID of its transaction. */
+    record Created(String path, long transaction) {
         LockNode node() {
             return LockNode.of(path.substring(path.lastIndexOf('/') + 1));
         }
@@ -75,7 +69,7 @@ final class Requests {
     Mono<Created> create(String path, String text, CreateMode mode) {
         return send(reply -> {
             Create2Callback callback = (code, asked, context, name, stat) ->
-                    complete(reply, code, path, () -> new Created(name, stat.getCzxid(), 1));
+                    complete(reply, code, path, () -> new Created(name, stat.getCzxid()));
             handle.create(path, text.getBytes(UTF_8), acl, mode, callback, null);
         });
     }
@@ -84,19 +78,22 @@ final class Requests {
         return create(path, "", mode).onErrorComplete(NodeExistsException.class).then();
     }
 
-    /** Creates a container and its first node atomically. */
-    Mono<Created> createNodeIn(String container, String prefix) {
-        Transaction transaction = transaction();
-        Function<List<OpResult>, Created> outcome = transaction.createNodeIn(container, prefix);
-        return multi(transaction.operations()).map(outcome);
+    /** Returns the operations that create a container and its first node. */
+    List<Op> containerWithNode(String container, String prefix) {
+        return List.of(
+                Op.create(container, NO_DATA, acl, CreateMode.CONTAINER),
+                Op.create(prefix, NO_DATA, acl, CreateMode.EPHEMERAL_SEQUENTIAL));
     }
 
-    Transaction transaction() {
-        return new Transaction(acl);
+    /** Reads the results of {@link #containerWithNode}. Only the container's result has the transaction's ID. */
+    static Created firstNode(String container, List<OpResult> results) {
+        long transaction = ((CreateResult) results.get(0)).getStat().getCzxid();
+        String onServer = ((CreateResult) results.get(1)).getPath(); // includes the chroot
+        return new Created(container + onServer.substring(onServer.lastIndexOf('/')), transaction);
     }
 
     /** Emits the results of a transaction, or no results if the servers rejected an operation and so applied none. */
-    Mono<Optional<List<OpResult>>> tryCommit(Transaction transaction) {
+    Mono<Optional<List<OpResult>>> tryCommit(List<Op> operations) {
         return send(reply -> {
             MultiCallback callback = (code, path, context, results) -> {
                 if (code != Code.OK.intValue() && results != null && !results.isEmpty()) {
@@ -105,7 +102,7 @@ final class Requests {
                     complete(reply, code, LockQueue.ROOT, () -> Optional.of(results));
                 }
             };
-            handle.multi(transaction.operations(), callback, null);
+            handle.multi(operations, callback, null);
         });
     }
 
@@ -135,12 +132,6 @@ final class Requests {
                     complete(reply, code, path, () -> new Data(bytes == null ? "" : new String(bytes, UTF_8), stat));
             handle.getData(path, watched, callback, null);
         });
-    }
-
-    /** Reports the next change of an existing node to the watcher, and every change of the connection until then. */
-    Mono<Stat> watch(String path, Watcher watcher) {
-        return send(reply -> handle.getData(
-                path, watcher, (code, asked, context, bytes, stat) -> complete(reply, code, path, () -> stat), null));
     }
 
     Mono<Boolean> delete(String path, int version) {
@@ -229,7 +220,7 @@ final class Requests {
     }
 
     /** Runs the operations atomically. */
-    private Mono<List<OpResult>> multi(List<Op> operations) {
+    Mono<List<OpResult>> multi(List<Op> operations) {
         return send(reply -> {
             MultiCallback callback =
                     (code, path, context, results) -> complete(reply, code, failed(operations, results), () -> results);

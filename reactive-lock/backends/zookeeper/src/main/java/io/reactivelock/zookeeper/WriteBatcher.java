@@ -6,16 +6,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Combines concurrent writes to different locks in one transaction. A write is sent at once while few requests are in
- * flight. Otherwise it waits for the next reply, and is sent with the other waiting writes.
+ * Combines concurrent deletions and new containers of different locks in one transaction. A write is sent at once while
+ * few requests are in flight. Otherwise it waits for the next reply, and is sent with the other waiting writes.
  *
  * <p>A batch has at most one write per lock, because its nodes share a token. If the servers reject one write, the
  * batch has no effect, and each write is sent again alone. If the reply is lost, the outcome of each write is unknown.
@@ -39,16 +38,15 @@ final class WriteBatcher {
         this.requests = requests;
     }
 
-    /** A write in its two forms: as a request of its own, and as part of a transaction. */
+    /** A write in its two forms: as a request of its own, and as operations of a transaction with their outcome. */
     private record Write<T>(
-            Mono<T> alone, Function<Transaction, Function<List<OpResult>, T>> together, CompletableFuture<T> answer) {
+            Mono<T> alone, List<Op> operations, Function<List<OpResult>, T> outcome, CompletableFuture<T> answer) {
         CompletableFuture<T> sendAlone() {
             return alone.toFuture().whenComplete(this::complete);
         }
 
-        Consumer<List<OpResult>> addTo(Transaction transaction) {
-            Function<List<OpResult>, T> outcome = together.apply(transaction);
-            return results -> answer.complete(outcome.apply(results));
+        void committed(List<OpResult> results) {
+            answer.complete(outcome.apply(results));
         }
 
         private void complete(@Nullable T value, @Nullable Throwable error) {
@@ -60,25 +58,22 @@ final class WriteBatcher {
         }
     }
 
-    /** Creates a sequential node. The container should exist, because a failure delays the whole batch. */
-    Mono<Created> createNode(String container, String prefix) {
-        Mono<Created> alone = requests.create(prefix, "", CreateMode.EPHEMERAL_SEQUENTIAL);
-        return write(container, alone, batch -> batch.createNode(container, prefix));
-    }
-
     /** Creates a container and its first node atomically. */
     Mono<Created> createNodeIn(String container, String prefix) {
-        return write(
-                container, requests.createNodeIn(container, prefix), batch -> batch.createNodeIn(container, prefix));
+        List<Op> operations = requests.containerWithNode(container, prefix);
+        Function<List<OpResult>, Created> outcome = results -> Requests.firstNode(container, results);
+        return write(container, requests.multi(operations).map(outcome), operations, outcome);
     }
 
     Mono<Boolean> delete(String container, String path) {
-        return write(container, requests.delete(path, Requests.ANY_VERSION), batch -> batch.delete(path));
+        Op deletion = Op.delete(path, Requests.ANY_VERSION);
+        return write(container, requests.delete(path, Requests.ANY_VERSION), List.of(deletion), results -> true);
     }
 
     private <T> Mono<T> write(
-            String container, Mono<T> alone, Function<Transaction, Function<List<OpResult>, T>> together) {
-        return Mono.fromFuture(() -> submit(container, new Write<>(alone, together, new CompletableFuture<>())), true);
+            String container, Mono<T> alone, List<Op> operations, Function<List<OpResult>, T> outcome) {
+        return Mono.fromFuture(
+                () -> submit(container, new Write<>(alone, operations, outcome, new CompletableFuture<>())), true);
     }
 
     /** Sends the container's waiting write, so that an attempt does not find a lock held that was just released. */
@@ -132,14 +127,18 @@ final class WriteBatcher {
     }
 
     private CompletableFuture<?> sendTogether(List<Write<?>> batch) {
-        Transaction transaction = requests.transaction();
-        List<Consumer<List<OpResult>>> receivers =
-                batch.stream().map(write -> write.addTo(transaction)).toList();
-        return requests.tryCommit(transaction).toFuture().whenComplete((committed, error) -> {
+        List<Op> operations =
+                batch.stream().flatMap(write -> write.operations.stream()).toList();
+        return requests.tryCommit(operations).toFuture().whenComplete((committed, error) -> {
             if (error != null) {
                 batch.forEach(write -> write.answer.completeExceptionally(error));
             } else if (committed.isPresent()) {
-                receivers.forEach(receiver -> receiver.accept(committed.get()));
+                int from = 0;
+                for (Write<?> write : batch) {
+                    int to = from + write.operations.size();
+                    write.committed(committed.get().subList(from, to));
+                    from = to;
+                }
             } else {
                 batch.forEach(Write::sendAlone);
             }

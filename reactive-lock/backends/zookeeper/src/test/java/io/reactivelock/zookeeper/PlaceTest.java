@@ -48,7 +48,7 @@ class PlaceTest {
     private final TcpProxy proxy = TcpProxy.to(StandaloneServer.HOST, server.port());
     private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create((timeout, watcher) -> {
                 beforeNextSession.getAndSet(() -> {}).run();
-                return new RecordingHandle(proxy.host() + ":" + proxy.port(), timeout, watcher, sent::add, () -> {});
+                return new RecordingHandle(proxy.host() + ":" + proxy.port(), timeout, watcher, sent::add);
             })
             .sessionTimeout(SESSION);
     private final ZooKeeperLockBackend other = direct();

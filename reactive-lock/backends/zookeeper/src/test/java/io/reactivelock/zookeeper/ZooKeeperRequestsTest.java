@@ -24,10 +24,9 @@ import io.reactivelock.testservers.TcpProxy;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.zookeeper.CreateMode;
@@ -43,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Counts the requests that the backend saves or combines. Each test has a chroot, which shows in a multi's reply. */
+/** Counts the requests that the backend sends or combines. Each test has a chroot, which shows in a multi's reply. */
 class ZooKeeperRequestsTest {
     private static final String NAME = "lock";
     private static final Duration SESSION = Duration.ofMinutes(20);
@@ -51,15 +50,14 @@ class ZooKeeperRequestsTest {
     private static StandaloneServer server;
 
     private final List<String> sent = new CopyOnWriteArrayList<>();
-    private final AtomicReference<Runnable> afterCreate = new AtomicReference<>(() -> {});
+    private volatile Runnable beforeRequest = () -> {};
     private final String chroot = "/" + holder();
     private final TcpProxy proxy = TcpProxy.to(StandaloneServer.HOST, server.port());
-    private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create((timeout, watcher) -> new RecordingHandle(
-                    proxy.host() + ":" + proxy.port() + chroot,
-                    timeout,
-                    watcher,
-                    sent::add,
-                    () -> afterCreate.getAndSet(() -> {}).run()))
+    private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create((timeout, watcher) ->
+                    new RecordingHandle(proxy.host() + ":" + proxy.port() + chroot, timeout, watcher, request -> {
+                        sent.add(request);
+                        beforeRequest.run();
+                    }))
             .sessionTimeout(SESSION);
     private final ZooKeeperLockBackend other =
             ZooKeeperLockBackend.create(server.address() + chroot).sessionTimeout(SESSION);
@@ -93,36 +91,18 @@ class ZooKeeperRequestsTest {
     }
 
     @Test
-    @DisplayName("A client that uses a lock for the third time in a row needs two requests")
-    void skipsTheReadFromTheThirdUseInARow() {
+    @DisplayName("A free lock needs a create with its read and a delete, and a new name one more write")
+    void sendsTheReadWithTheCreate() {
         assertThat(requestsOfCycle()).containsExactly("create", "children", "multi", "delete");
-        assertThat(requestsOfCycle()).containsExactly("create", "children", "delete", "watch");
-        assertThat(requestsOfCycle()).containsExactly("create", "delete");
-        assertThat(requestsOfCycle()).containsExactly("create", "delete");
+        assertThat(requestsOfCycle()).containsExactly("create", "children", "delete");
+        cycle(other, request(NAME));
+        assertThat(requestsOfCycle()).containsExactly("create", "children", "delete");
     }
 
     @Test
-    @DisplayName("Clients that take turns set no watch, and send the read together with the create")
-    void readsTheQueueWhenClientsTakeTurns() {
-        for (int i = 0; i < 3; i++) {
-            cycle(other, request(NAME));
-            assertThat(requestsOfCycle()).containsExactly("create", "children", "delete");
-        }
-    }
-
-    @Test
-    @DisplayName("A1: a client that expects a free lock waits behind another holder")
-    void noticesAnotherHolder() {
-        useTwice(NAME);
-        get(enqueue(other, request(NAME)));
-
-        assertThat(get(enqueue(backend, request(NAME)))).isInstanceOf(Queued.class);
-    }
-
-    @Test
-    @DisplayName("D1: a client that expects a free lock notices a token that it has raised itself")
+    @DisplayName("D1: each later holder notices a token that its client has raised itself")
     void noticesARaisedToken() {
-        useTwice(NAME);
+        cycle(backend, request(NAME));
         long raised = cycle(backend, new AcquireCommand(NAME, holder(), PATIENCE, 1L << 60, 1));
 
         for (int i = 1; i <= 4; i++) {
@@ -131,75 +111,12 @@ class ZooKeeperRequestsTest {
     }
 
     @Test
-    @DisplayName("D1: a thread that pauses after its create notices a token that was raised during the pause")
-    void noticesATokenRaisedDuringAPause() throws Exception {
-        useTwice(NAME);
-        CompletableFuture<Void> raising = new CompletableFuture<>();
-        CompletableFuture<Void> created = new CompletableFuture<>();
-        afterCreate.set(() -> {
-            created.complete(null);
-            raising.join();
-        });
-        AcquireCommand raiser = new AcquireCommand(NAME, holder(), PATIENCE, 1L << 60, 1);
-        CompletableFuture<Long> raised = CompletableFuture.supplyAsync(() -> cycle(backend, raiser));
-        created.get();
-        afterCreate.set(() -> {
-            raising.complete(null);
-            raised.join();
-        });
-
-        assertThat(cycle(backend, request(NAME))).isGreaterThan(raised.get());
-    }
-
-    @Test
-    @DisplayName("A9: a client that expects a free lock notices foreign data")
+    @DisplayName("A9: a client notices foreign data in a container that it has used before")
     void noticesForeignData() throws Exception {
-        useTwice(NAME);
+        cycle(backend, request(NAME));
         admin.setData(container(NAME), new byte[1], -1);
 
         assertThatThrownBy(() -> get(enqueue(backend, request(NAME)))).hasMessageContaining("foreign");
-    }
-
-    @Test
-    @DisplayName("A1: the expected number in a new container proves nothing")
-    void noticesAReplacedContainer() {
-        useTwice(NAME);
-
-        holdInNewContainer();
-
-        assertThat(get(enqueue(backend, request(NAME)))).isInstanceOf(Queued.class);
-    }
-
-    @Test
-    @DisplayName("A1: the expected number proves nothing if the container was replaced before the watch was set")
-    void noticesAContainerReplacedBeforeTheWatch() {
-        cycle(backend, request(NAME));
-        AcquireCommand second = request(NAME);
-        get(enqueue(backend, second));
-        proxy.holdReplies();
-        Mono<Boolean> released = started(release(second));
-        await("the node is deleted", () -> nodes(NAME).isEmpty());
-
-        holdInNewContainer();
-        proxy.releaseReplies();
-        get(released);
-        backend.ping().block(PATIENCE);
-
-        assertThat(get(enqueue(backend, request(NAME)))).isInstanceOf(Queued.class);
-    }
-
-    @Test
-    @DisplayName("A1: the expected number proves nothing if the container was replaced during a disconnect")
-    void noticesAContainerReplacedDuringADisconnect() {
-        useTwice(NAME);
-        proxy.refuse();
-        proxy.cut(Cut.RESET);
-
-        holdInNewContainer();
-        proxy.heal();
-        backend.ping().retry().block(PATIENCE);
-
-        assertThat(get(enqueue(backend, request(NAME)))).isInstanceOf(Queued.class);
     }
 
     @Test
@@ -225,28 +142,24 @@ class ZooKeeperRequestsTest {
     @Test
     @DisplayName("H5: concurrent writes share transactions of bounded size, and each token is its node's transaction")
     void combinesConcurrentWrites() {
-        List<String> names = usedNames(MAX_IN_FLIGHT + MAX_WRITES + 2);
-        for (int round = 0; round < 2; round++) {
-            List<AcquireCommand> commands = requests(names);
-            sent.clear();
+        List<String> names = newNames(MAX_IN_FLIGHT + MAX_WRITES + 2);
+        List<AcquireCommand> commands = requests(names);
 
-            List<AttemptResult> grants = together(commands, command -> enqueue(backend, command));
+        List<AttemptResult> grants = together(commands, command -> enqueue(backend, command));
 
-            assertThat(grants.stream().map(ZooKeeperFixture::token))
-                    .containsExactlyElementsOf(
-                            names.stream().map(this::creation).toList());
-            assertThat(sent).containsExactly("create", "create", "create", "create", "multi", "multi");
-            sent.clear();
-            assertThat(together(commands, this::release)).containsOnly(true);
-            assertThat(sent).containsExactly("delete", "delete", "delete", "delete", "multi", "multi");
-            assertThat(names).allMatch(name -> nodes(name).isEmpty());
-        }
+        assertThat(grants.stream().map(ZooKeeperFixture::token))
+                .containsExactlyElementsOf(names.stream().map(this::creation).toList());
+        assertThat(transactionsSent()).isEqualTo(MAX_IN_FLIGHT + 2);
+        sent.clear();
+        assertThat(together(commands, this::release)).containsOnly(true);
+        assertThat(sent).containsExactly("delete", "delete", "delete", "delete", "multi", "multi");
+        assertThat(names).allMatch(name -> nodes(name).isEmpty());
     }
 
     @Test
     @DisplayName("D1: two attempts for one lock never share a transaction")
     void separatesAttemptsForOneLock() {
-        List<AcquireCommand> commands = requests(usedNames(MAX_IN_FLIGHT + 1));
+        List<AcquireCommand> commands = requests(newNames(MAX_IN_FLIGHT + 1));
         AcquireCommand first = commands.get(MAX_IN_FLIGHT);
         AcquireCommand second = request(first.name());
         List<AcquireCommand> all =
@@ -262,7 +175,7 @@ class ZooKeeperRequestsTest {
     @Test
     @DisplayName("C2: a release that fails in a batch changes no other result")
     void repeatsTheWritesOfARejectedBatchAlone() {
-        List<String> names = usedNames(MAX_IN_FLIGHT + 3);
+        List<String> names = newNames(MAX_IN_FLIGHT + 3);
         List<AcquireCommand> commands = requests(names);
         together(commands, command -> enqueue(backend, command));
         proxy.holdReplies(); // also holds the report of the loss
@@ -275,21 +188,29 @@ class ZooKeeperRequestsTest {
     @Test
     @DisplayName("A2, A4: a batch without a reply is an unknown outcome for each attempt, and a retry leaves one node")
     void reportsALostBatchAsUnknownOutcomes() {
-        List<String> names = usedNames(MAX_IN_FLIGHT + MAX_WRITES);
+        List<String> names = newNames(MAX_IN_FLIGHT + MAX_WRITES);
         List<AcquireCommand> commands = requests(names);
-        proxy.connections().forEach(TcpFaults::swallowReplies);
+        beforeRequest = () -> {
+            if (transactionsSent() > MAX_IN_FLIGHT) {
+                beforeRequest = () -> {};
+                proxy.connections().forEach(TcpFaults::swallowReplies);
+            }
+        };
+        proxy.holdReplies();
         Mono<List<Object>> results = started(Flux.fromIterable(commands)
-                .flatMap(command -> enqueue(backend, command)
+                .flatMapSequential(command -> enqueue(backend, command)
                         .cast(Object.class)
                         .onErrorResume(LockBackendException.class, e -> Mono.just(e.kind())))
+                .skip(MAX_IN_FLIGHT)
                 .collectList());
+        proxy.releaseReplies();
         await(
-                "all nodes exist",
-                () -> names.stream().noneMatch(name -> nodes(name).isEmpty()));
+                "the batch is committed",
+                () -> call(() -> admin.exists(container(names.get(MAX_IN_FLIGHT)), false) != null));
 
         proxy.cut(Cut.RESET);
 
-        assertThat(get(results)).hasSameSizeAs(names).containsOnly(Kind.UNKNOWN);
+        assertThat(get(results)).hasSize(MAX_WRITES).containsOnly(Kind.UNKNOWN);
         assertThat(together(commands, command -> enqueue(backend, command))).hasOnlyElementsOfType(Granted.class);
         assertThat(names).allMatch(name -> nodes(name).size() == 1);
     }
@@ -297,7 +218,7 @@ class ZooKeeperRequestsTest {
     @Test
     @DisplayName("An attempt does not overtake a release that waits for its batch")
     void sendsABatchedReleaseBeforeTheNextAttempt() {
-        List<AcquireCommand> commands = requests(usedNames(MAX_IN_FLIGHT + 1));
+        List<AcquireCommand> commands = requests(newNames(MAX_IN_FLIGHT + 1));
         together(commands, command -> enqueue(backend, command));
         proxy.holdReplies();
         Mono<?> released =
@@ -326,11 +247,8 @@ class ZooKeeperRequestsTest {
         return Mono.fromFuture(call.toFuture());
     }
 
-    /** Lets another client hold the lock in a new container, with the same next number as after two uses. */
-    private void holdInNewContainer() {
-        delete(container(NAME));
-        cycle(other, request(NAME));
-        get(enqueue(other, request(NAME)));
+    private int transactionsSent() {
+        return Collections.frequency(sent, "multi");
     }
 
     private List<String> requestsOfCycle() {
@@ -340,19 +258,8 @@ class ZooKeeperRequestsTest {
         return List.copyOf(sent);
     }
 
-    private List<String> usedNames(int count) {
-        List<String> names = IntStream.range(0, count).mapToObj(i -> NAME + i).toList();
-        useTwice(names.toArray(String[]::new));
-        return names;
-    }
-
-    private void useTwice(String... names) {
-        Flux.just(names)
-                .flatMap(name -> Mono.fromSupplier(() -> request(name))
-                        .flatMap(command -> enqueue(backend, command).then(release(command)))
-                        .repeat(1))
-                .then(backend.ping()) // follows the watches
-                .block(PATIENCE);
+    private static List<String> newNames(int count) {
+        return IntStream.range(0, count).mapToObj(i -> NAME + i).toList();
     }
 
     private static long cycle(ZooKeeperLockBackend client, AcquireCommand command) {
