@@ -3,6 +3,7 @@ package io.reactivelock.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockBackendException.Kind;
@@ -157,8 +158,11 @@ interface ReleaseContract extends LockSubjectSource {
     default void yieldsTheValueThoughTheReleaseFails() {
         try (Scene scene = new Scene(this)) {
             scene.network.always(LockOperation.RELEASE, LockFault.refuse(Kind.PERMANENT));
-            String value = scene.await(scene.client.withLock(scene.shortRequest(), lease -> Mono.just("done")));
-            assertThat(value).isEqualTo("done");
+            Holder value =
+                    scene.await(scene.client.withLock(scene.request(), lease -> Mono.just(lease.backendHolder())));
+
+            scene.network.heal();
+            assertThat(scene.await(scene.network.release(scene.name, value))).isTrue();
         }
     }
 
