@@ -1198,6 +1198,14 @@
               <!-- The modules have automatic names and no module-info, so Javadoc needs the class path. -->
               <legacyMode>true</legacyMode>
               <detectOfflineLinks>false</detectOfflineLinks>
+              <!-- The joint class path has one version of each library, and the guard for Mutiny needs Vert.x 4. -->
+              <additionalDependencies>
+                <additionalDependency>
+                  <groupId>io.vertx</groupId>
+                  <artifactId>vertx-core</artifactId>
+                  <version>${quarkus-lts.vertx.version}</version>
+                </additionalDependency>
+              </additionalDependencies>
               <noqualifier>reactor.*:org.reactivestreams</noqualifier>
               <bottom><![CDATA[<a href="{@docRoot}/../index.html">Reactive Lock manual</a>. Apache License 2.0.]]></bottom>
             </configuration>
