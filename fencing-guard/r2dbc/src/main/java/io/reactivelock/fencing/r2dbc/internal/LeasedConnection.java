@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
@@ -163,12 +164,11 @@ final class LeasedConnection {
                 definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
         return Mono.defer(() -> {
             LeasedTransaction<Connection> transaction = current;
-            Mono<Void> begin = admitted(
-                            transaction,
-                            inTurn(() -> isReadOnly || transaction.hasBegun()
-                                    ? ofDriver
-                                    : transaction.begin(ofDriver, isPlain(definition))))
-                    .cache();
+            Mono<Void> begin = admittedInTurn(
+                    transaction,
+                    () -> isReadOnly || transaction.hasBegun()
+                            ? ofDriver
+                            : transaction.begin(ofDriver, isPlain(definition)));
             begun = begin.onErrorComplete();
             return begin;
         });
@@ -195,7 +195,7 @@ final class LeasedConnection {
     /** Turning auto-commit on commits the open transaction. */
     Mono<Void> setAutoCommit(boolean value) {
         return Mono.defer(() -> value && !isAutoCommit() ? commit() : Mono.empty())
-                .then(Mono.defer(() -> admitted(current, inTurn(() -> Mono.from(real.setAutoCommit(value))))));
+                .then(Mono.defer(() -> admittedInTurn(current, () -> Mono.from(real.setAutoCommit(value)))));
     }
 
     private Mono<Void> end(Function<LeasedTransaction<Connection>, Mono<Void>> step) {
@@ -224,7 +224,7 @@ final class LeasedConnection {
      * @param body completes when it has subscribed to its last request
      */
     Mono<Void> inOwnTransaction(UserStatement statement, Function<LeasedTransaction<Connection>, Mono<Void>> body) {
-        return admitted(current, inTurn(() -> {
+        return admittedInTurn(current, () -> {
             LeasedTransaction<Connection> own = chain.on(real, scope);
             autoCommitWrites.incrementAndGet();
             return own.begin(Mono.defer(() -> Mono.from(real.beginTransaction())), true)
@@ -236,7 +236,7 @@ final class LeasedConnection {
                         isBroken |= own.isUnusable();
                         autoCommitWrites.decrementAndGet();
                     });
-        }));
+        });
     }
 
     Mono<Void> close() {
@@ -264,12 +264,23 @@ final class LeasedConnection {
 
     /** Starts the step after the earlier ones, and runs it to its end. */
     private Mono<Void> inTurn(Supplier<Mono<Void>> step) {
+        return takingTurn(earlier -> earlier.then(Mono.defer(step)));
+    }
+
+    /** Takes the turn before the admission. An end waits for all admitted steps, so none may queue behind it. */
+    private Mono<Void> admittedInTurn(LeasedTransaction<Connection> transaction, Supplier<Mono<Void>> step) {
+        return takingTurn(earlier -> admitted(transaction, earlier.then(Mono.defer(step))));
+    }
+
+    private Mono<Void> takingTurn(UnaryOperator<Mono<Void>> afterEarlier) {
         return Mono.defer(() -> {
                     wasUsed.set(true);
                     Sinks.Empty<Void> turn = Sinks.empty();
-                    return lastTurn.getAndSet(turn.asMono())
-                            .then(Mono.defer(step))
-                            .doOnTerminate(turn::tryEmitEmpty);
+                    Mono<Void> earlier = lastTurn.getAndSet(turn.asMono());
+                    // a refused step ends before the earlier ones
+                    return afterEarlier
+                            .apply(earlier)
+                            .doOnTerminate(() -> earlier.subscribe(null, null, turn::tryEmitEmpty));
                 })
                 .cache();
     }
