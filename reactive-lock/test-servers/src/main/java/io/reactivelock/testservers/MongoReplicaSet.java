@@ -65,8 +65,22 @@ public final class MongoReplicaSet implements AutoCloseable {
                     directory,
                     Stream.concat(command.stream(), flags.stream()).toList(),
                     Map.of());
-            process.awaitPort();
-            return new Member("127.0.0.1:" + port, process);
+            Member member = new Member("127.0.0.1:" + port, process);
+            process.await(() -> member.requireData(data));
+            return member;
+        }
+
+        /** An open port proves nothing, because another process may have taken it first. */
+        private void requireData(Path data) throws IOException {
+            try {
+                String path = ask(new Document("getCmdLineOpts", 1), Duration.ofSeconds(1))
+                        .getEmbedded(List.of("parsed", "storage", "dbPath"), "");
+                if (!path.equals(data.toString())) {
+                    throw new IOException("another server has " + address + ", with its data in " + path);
+                }
+            } catch (MongoException notYet) {
+                throw new IOException(notYet);
+            }
         }
 
         /** Runs a command directly on this member, regardless of its role, with a timeout. */

@@ -4,12 +4,17 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.channels.AsynchronousFileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A source of free ports for servers that need their port before they start. The ports lie below the ephemeral range,
- * so the operating system cannot assign one to another socket before the server binds it. Thread-safe.
+ * so the operating system cannot assign one to another socket before the server binds it. Each port is reserved until
+ * this JVM exits, so the JVMs of a parallel build never get the same one. Thread-safe.
  */
 public final class Ports {
     /** The last port below the ephemeral range, which starts at 32,768 on Linux and at 49,152 on other systems. */
@@ -18,9 +23,10 @@ public final class Ports {
     private static final int FIRST = 10_000;
     private static final int ATTEMPTS = 5;
 
-    /**
-     * A counter, so that no port is returned twice before a server binds it. It starts at random to avoid other JVMs.
-     */
+    /** A file with one lock for each reserved port. Never closed, because that would drop all locks of this JVM. */
+    private static final AsynchronousFileChannel RESERVATIONS = openReservations();
+
+    /** The next candidate. It starts at random, so that a new JVM avoids the ports of one that has just exited. */
     private static final AtomicInteger NEXT =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(LAST));
 
@@ -66,9 +72,33 @@ public final class Ports {
     private static int free(int offset) {
         while (true) {
             int port = FIRST + Math.floorMod(NEXT.getAndIncrement(), LAST - offset - FIRST + 1);
-            if (areFree(port, offset)) {
+            // the reservation comes first, because the probe itself takes the port for a moment
+            if (reserve(port) && (offset == 0 || reserve(port + offset)) && areFree(port, offset)) {
                 return port;
             }
+        }
+    }
+
+    /** Returns false if this or another JVM has reserved the port before. */
+    static boolean reserve(int port) {
+        try {
+            return RESERVATIONS.tryLock(port, 1, false) != null;
+        } catch (OverlappingFileLockException ofThisJvm) {
+            return false;
+        } catch (IOException e) {
+            throw new UncheckedIOException("could not reserve port " + port, e);
+        }
+    }
+
+    /** An interrupt would close an ordinary {@code FileChannel}. */
+    private static AsynchronousFileChannel openReservations() {
+        Path file = Path.of(
+                System.getProperty("java.io.tmpdir"),
+                "reactive-lock-ports-" + System.getProperty("user.name").hashCode());
+        try {
+            return AsynchronousFileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        } catch (IOException e) {
+            throw new UncheckedIOException("could not open " + file, e);
         }
     }
 

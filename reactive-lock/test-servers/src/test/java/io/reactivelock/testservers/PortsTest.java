@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -51,6 +52,34 @@ class PortsTest {
         assertThat(IntStream.range(0, 100).map(i -> Ports.free()))
                 .doesNotHaveDuplicates()
                 .allMatch(port -> port <= Ports.LAST);
+    }
+
+    @Test
+    void reservesAPortAgainstOtherJvms() throws IOException, InterruptedException {
+        Process other = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        PortOwner.class.getName())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        try {
+            int port = Integer.parseInt(other.inputReader().readLine());
+
+            assertThat(Ports.reserve(port)).isFalse();
+        } finally {
+            other.destroyForcibly().waitFor();
+        }
+    }
+
+    /** Prints a port that no server has bound yet, and waits to be killed. */
+    static final class PortOwner {
+        private PortOwner() {}
+
+        public static void main(String[] arguments) throws IOException {
+            System.out.println(Ports.free());
+            System.in.read();
+        }
     }
 
     @Test
