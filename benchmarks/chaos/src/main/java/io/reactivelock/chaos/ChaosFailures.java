@@ -34,6 +34,9 @@ final class ChaosFailures {
                 || failure instanceof VertxException
                 // Vert.x and r2dbc-mysql pass on a socket's failure unwrapped
                 || failure instanceof IOException
+                // r2dbc-mysql's error for a statement on a connection that it has just lost
+                || (failure instanceof IllegalStateException
+                        && "Request queue was disposed".equals(failure.getMessage()))
                 || failure instanceof TimeoutException;
     }
 }
