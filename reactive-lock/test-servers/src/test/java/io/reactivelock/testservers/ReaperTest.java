@@ -22,13 +22,7 @@ class ReaperTest {
     @Test
     @DisplayName("A server dies with a JVM that is killed, and leaves no directory")
     void endsTheServerOfAKilledJvm() throws Exception {
-        Process jvm = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        ServerOwner.class.getName())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        Process jvm = OtherJvm.start(ServerOwner.class);
         BufferedReader output = new BufferedReader(new InputStreamReader(jvm.getInputStream(), StandardCharsets.UTF_8));
         ProcessHandle server =
                 ProcessHandle.of(Long.parseLong(output.readLine())).orElseThrow();
