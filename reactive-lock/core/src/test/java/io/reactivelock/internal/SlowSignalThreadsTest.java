@@ -110,7 +110,7 @@ class SlowSignalThreadsTest {
         parkTheWaiter();
 
         clock.ahead(ofSeconds(10));
-        time.advanceTimeBy(ofSeconds(1));
+        time.advanceTimeBy(ofMillis(1_100)); // the random delay of a second is rounded up
 
         assertThat(tasks).hasSize(2);
         tasks.remove().run();
