@@ -9,29 +9,17 @@
   </parent>
   <artifactId>fencing-guard-mysql-sql</artifactId>
   <name>Fencing guard: SQL for MySQL</name>
-  <description>The schema, SQL and error translation of the guards for MySQL and MariaDB, without a driver</description>
+  <description>The SQL script of the guards for MySQL and MariaDB</description>
 
   <properties>
     <module.name>io.reactivelock.fencing.mysql.internal</module.name>
   </properties>
 
   <dependencies>
-    <!-- has no driver; the guards for both servers share its calls, stages and RowFence -->
     <dependency>
       <groupId>io.reactivelock</groupId>
-      <artifactId>fencing-guard-postgresql</artifactId>
+      <artifactId>fencing-guard-core</artifactId>
       <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-sql</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-testkit</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

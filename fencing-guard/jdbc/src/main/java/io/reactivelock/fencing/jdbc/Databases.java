@@ -2,7 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.internal.mysql.MySqlErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
 import java.sql.Connection;

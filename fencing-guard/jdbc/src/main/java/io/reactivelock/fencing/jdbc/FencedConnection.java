@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
@@ -111,9 +112,9 @@ final class FencedConnection extends ConnectionHandle {
     }
 
     private UserStatement statement(List<String> sql) throws SQLException {
-        boolean isMySql = databases.of(real).product().isMySql();
+        SqlGuard<JdbcSession> guard = databases.of(real).guard();
         return sql.stream()
-                .map(text -> UserStatement.of(CALL_ESCAPE.matcher(text).replaceFirst(""), isMySql))
+                .map(text -> guard.statement(CALL_ESCAPE.matcher(text).replaceFirst("")))
                 .reduce(UserStatement::and)
                 .orElse(UserStatement.NONE);
     }

@@ -2,9 +2,12 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.Dialect;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
-import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.internal.mysql.MySqlDialect;
+import io.reactivelock.fencing.internal.mysql.MySqlErrors;
+import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import java.io.EOFException;
 import java.sql.Connection;
@@ -37,6 +40,11 @@ record JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options,
                 BORROWERS, BORROWERS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), JdbcCalls::thread);
         threads.allowCoreThreadTimeOut(true);
         return threads;
+    }
+
+    @Override
+    public Dialect dialect(FencingGuardOptions ofGuard) {
+        return isMySql ? new MySqlDialect(this, ofGuard) : new PostgresDialect(this, ofGuard);
     }
 
     @Override

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The statements that fence one transaction of an application, in one kind of database. */
-interface CommitCheck {
+public interface CommitCheck {
     /**
      * A lease that must still be the highest at the commit.
      *

@@ -5,7 +5,7 @@ import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /** The errors and the transactions of one kind of database. */
-interface Dialect {
+public interface Dialect {
     /** Translates a failure to get a connection. */
     Throwable ofConnecting(String what, Throwable error);
 
@@ -44,6 +44,9 @@ interface Dialect {
 
     /** Tells whether a user's text plainly ends the open transaction. */
     boolean endsTransaction(String sql);
+
+    /** Tells from its text which effect an application's statement can have. */
+    StatementKind kindOf(String sql);
 
     /** Rolls back, and restores the settings of the session. */
     Mono<Void> rollBack(Link<?> link);

@@ -143,7 +143,7 @@ public final class FencedLeases<C> {
             this.context = context;
         }
 
-        SqlGuard<C> guard() {
+        public SqlGuard<C> guard() {
             return leases.values().iterator().next().guard;
         }
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The guard's calls in one kind of database. {@code R2dbcFencingGuard} describes them. Invalid arguments throw. */
-interface Fences {
+public interface Fences {
     /** A call that waits for a fence, with its description for error messages. */
     record Call<T>(String what, Mono<T> result) {}
 

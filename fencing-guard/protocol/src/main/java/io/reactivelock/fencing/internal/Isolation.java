@@ -12,12 +12,12 @@ public enum Isolation {
     SERIALIZABLE;
 
     /** Reads the value of a server's setting. */
-    static Isolation parse(String setting) {
+    public static Isolation parse(String setting) {
         return valueOf(setting.toUpperCase(Locale.ROOT).replaceAll("[ -]", "_"));
     }
 
     /** Returns the clause of SQL with a leading space, or nothing for the default. */
-    String clause() {
+    public String clause() {
         return this == SESSION ? "" : " ISOLATION LEVEL " + name().replace('_', ' ');
     }
 }

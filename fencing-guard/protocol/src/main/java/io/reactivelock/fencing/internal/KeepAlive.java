@@ -22,14 +22,14 @@ import reactor.util.context.ContextView;
  * @param silence the limit, or null if the guard knows no lease
  * @param remaining the time that the lease has left
  */
-record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) {
-    static final KeepAlive NONE = new KeepAlive(null, () -> Duration.ZERO);
+public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) {
+    private static final KeepAlive NONE = new KeepAlive(null, () -> Duration.ZERO);
 
     private static final FencingGuardOptions UNLIMITED =
             FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofDays(1));
 
     /** If the tokens have several leases, the first to expire counts. */
-    static KeepAlive of(
+    public static KeepAlive of(
             Leases leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
         Supplier<Duration> first = first(leases, context, tokens);
         return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
@@ -61,26 +61,21 @@ record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) 
         return first;
     }
 
-    /** Returns PostgreSQL's check with the idle timeout that the lease allows. */
-    FenceCall limited(FenceCall check) {
+    /** Returns a check with the idle timeout that the lease allows. */
+    public FenceCall limited(FenceCall check) {
         return silence == null ? check : silence.in(check);
     }
 
     /** Returns how long the holder may block its successor: until the end of its lease, or the idle timeout. */
-    Duration limit(FencingGuardOptions options) {
+    public Duration limit(FencingGuardOptions options) {
         return silence == null ? options.idleInTransactionTimeout() : silence.limit();
-    }
-
-    /** Sends keep-alives while PostgreSQL reports a checked transaction. */
-    Disposable start(SqlSession<?> session) {
-        return start(session, HolderSilence.SIGN, Reply::isTrue);
     }
 
     /**
      * Sends keep-alives while the lease is valid and the transaction is open. They have no reply timeout, because they
      * queue behind the work's statements, and the cache lets a sent one outlive the stop.
      */
-    Disposable start(SqlSession<?> session, String sign, Predicate<Reply> isOpen) {
+    public Disposable start(SqlSession<?> session, String sign, Predicate<Reply> isOpen) {
         if (silence == null || silence.signs() == 0) {
             return () -> {};
         }

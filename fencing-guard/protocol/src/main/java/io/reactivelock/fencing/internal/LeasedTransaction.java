@@ -166,7 +166,7 @@ public final class LeasedTransaction<C> {
                         .mayWriteEnforcedTable(statement.sql().toString(), link, statements.enforcedTables())
                         .flatMap(isEnforced ->
                                 isEnforced ? statements.ahead(early(false)).then(unlessDoomed) : Mono.empty());
-            // on PostgreSQL, the check of the commit would skip a transaction that is yet to write
+            // the check of the commit may skip a transaction that is yet to write
             case COMMITTING -> early(true).then(unlessDoomed).then(checkOthers());
         };
     }
@@ -267,7 +267,7 @@ public final class LeasedTransaction<C> {
     }
 
     /** Throws unless a reply for {@link OperatorCalls#token} names the claim's token and holder. */
-    static void requireHighest(CommitCheck.Claim claim, String reply) {
+    public static void requireHighest(CommitCheck.Claim claim, String reply) {
         FencingToken own = claim.token();
         FencingToken highest = OperatorCalls.token(reply).orElse(null);
         if (highest == null || highest.value() < own.value()) {

@@ -3,8 +3,6 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.sql.internal.Borrowed;
 import io.reactivelock.sql.internal.Lender;
-import io.reactivelock.sql.internal.MySqlAddress;
-import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.io.EOFException;
 import java.util.List;
@@ -24,7 +22,7 @@ public final class Link<C> extends Borrowed {
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
-    private volatile @Nullable MySqlAddress address;
+    private volatile @Nullable String pinnedSession;
     private volatile boolean isRepeatable = true;
     private volatile boolean isLost;
     private volatile boolean isSilent;
@@ -37,7 +35,7 @@ public final class Link<C> extends Borrowed {
     }
 
     /** Subscribes to both before the first reply. Waits for both replies, and reports the first error. */
-    static <T> Mono<T> pipeline(Mono<?> first, Mono<T> second) {
+    public static <T> Mono<T> pipeline(Mono<?> first, Mono<T> second) {
         return Mono.zip(first.materialize(), second.materialize(), (before, reply) -> {
                     Throwable error = before.getThrowable();
                     return error == null ? reply : Signal.<T>error(error);
@@ -45,15 +43,15 @@ public final class Link<C> extends Borrowed {
                 .dematerialize();
     }
 
-    SqlSession<C> session() {
+    public SqlSession<C> session() {
         return session;
     }
 
-    Mono<Reply> send(Sql statement) {
+    public Mono<Reply> send(Sql statement) {
         return limit(session.send(statement));
     }
 
-    Mono<Reply> send(FenceCall call) {
+    public Mono<Reply> send(FenceCall call) {
         return send(Sql.of(call));
     }
 
@@ -61,12 +59,12 @@ public final class Link<C> extends Borrowed {
         return send(Sql.of(sql));
     }
 
-    Mono<Reply> sendAll(List<String> statements) {
+    public Mono<Reply> sendAll(List<String> statements) {
         return limit(session.sendAll(statements));
     }
 
     /** Sends a call that replies with one row. A reply without its row confirms nothing, so it counts as lost. */
-    Mono<Reply> row(FenceCall call) {
+    public Mono<Reply> row(FenceCall call) {
         return row(Sql.of(call));
     }
 
@@ -74,7 +72,7 @@ public final class Link<C> extends Borrowed {
         return withRow(send(statement));
     }
 
-    Mono<Reply> withRow(Mono<Reply> request) {
+    public Mono<Reply> withRow(Mono<Reply> request) {
         return request.flatMap(reply -> reply.rows().size() == 1
                 ? Mono.just(reply)
                 : Mono.error(noticed(new EOFException("the reply has no row"))));
@@ -108,18 +106,17 @@ public final class Link<C> extends Borrowed {
         isCommitting = true;
     }
 
-    boolean isCommitting() {
+    public boolean isCommitting() {
         return isCommitting;
     }
 
-    /** Notes the address of the session that has the open transaction. A proxy keeps it for this client. */
-    void pin(MySqlAddress value) {
-        address = value;
+    /** Notes the server's name for the session that has the open transaction. A proxy keeps it for this client. */
+    public void pin(String name) {
+        pinnedSession = name;
     }
 
-    Optional<MySqlAddress> address() {
-        return Optional.ofNullable(address)
-                .or(() -> MySqlSessions.directAddress(session.identity(), session.greetedId()));
+    public Optional<String> pinnedSession() {
+        return Optional.ofNullable(pinnedSession);
     }
 
     /** Asks the server to stop the running statement. */
@@ -129,7 +126,7 @@ public final class Link<C> extends Borrowed {
     }
 
     /** Returns a lender of connections beside this one. */
-    Lender<Link<C>> beside() {
+    public Lender<Link<C>> beside() {
         ReplyTimeouts patient = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
         return new Lender<>(session.second().map(second -> new Link<>(second, dialect, patient)), patient);
     }

@@ -6,9 +6,12 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The ids of operations that run once, in one kind of database. Invalid arguments throw. */
-interface Operations {
+public interface Operations {
     /** Returns the operations of a consumer, by their id. Each waits up to {@code maxWait} for a running attempt. */
     Function<String, Operation> of(String consumer, Duration maxWait);
+
+    /** Returns the most characters of a stored result, unless the user sets another limit. */
+    int defaultMaxResult();
 
     /** Deletes up to {@code most} old ids of a consumer, or of all consumers for null, and emits their number. */
     Mono<Long> forget(@Nullable String consumer, Duration age, int most);

@@ -31,7 +31,7 @@ public record Reply(List<List<@Nullable Object>> rows, long count, List<Notice> 
         return ((Number) Objects.requireNonNull(value(0))).longValue();
     }
 
-    boolean isTrue() {
+    public boolean isTrue() {
         return Boolean.TRUE.equals(value(0));
     }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param isOfUser whether the text contains a user's statement
  */
 public record Sql(String text, List<? extends @Nullable Object> values, boolean isOfUser) {
-    static Sql of(FenceCall call) {
+    public static Sql of(FenceCall call) {
         return new Sql(call.sql(), call.parameters(), false);
     }
 
@@ -21,7 +21,7 @@ public record Sql(String text, List<? extends @Nullable Object> values, boolean 
     }
 
     /** Returns a call that contains a user's statement, with the call's parameters between those of the user. */
-    static Sql of(FenceCall call, List<? extends @Nullable Object> ofUser) {
+    public static Sql of(FenceCall call, List<? extends @Nullable Object> ofUser) {
         List<@Nullable Object> values = new ArrayList<>(ofUser);
         values.addAll(call.first(), call.parameters());
         return new Sql(call.sql(), values, true);

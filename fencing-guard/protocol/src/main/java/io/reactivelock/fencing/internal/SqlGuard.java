@@ -156,6 +156,11 @@ public final class SqlGuard<C> {
         transactions.fenced().advanced(this, resource, token);
     }
 
+    /** Reads the text of an application's statement. */
+    public UserStatement statement(String sql) {
+        return new UserStatement(transactions.dialect().kindOf(sql), sql);
+    }
+
     Transactions<C> transactions() {
         return transactions;
     }

@@ -1,7 +1,6 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.postgresql.OperationLimits;
-import io.reactivelock.fencing.postgresql.PostgresFence;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -43,7 +42,7 @@ public final class SqlOnce<C> {
         this.consumer = consumer;
         this.explainsLoss = explainsLoss;
         this.ids = operations.of(consumer, transactions.options().lockTimeout());
-        this.maxResult = PostgresFence.MAX_RESULT;
+        this.maxResult = operations.defaultMaxResult();
         Operations.Operation unused = ids.apply("any"); // validates the consumer name
     }
 

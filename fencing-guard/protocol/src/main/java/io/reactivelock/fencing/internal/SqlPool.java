@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal;
 
-import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -11,7 +11,8 @@ import reactor.core.publisher.Mono;
  * @param <C> the driver's type of a connection
  */
 public interface SqlPool<C> {
-    boolean isMySql();
+    /** Returns the dialect of the database behind this pool. */
+    Dialect dialect(FencingGuardOptions options);
 
     /** Borrows a connection for each subscription. The protocol never cancels the request. */
     Mono<SqlSession<C>> borrow();
@@ -23,6 +24,6 @@ public interface SqlPool<C> {
     @Nullable
     String state(Throwable error);
 
-    /** Returns the server's number of an error, or {@link MySqlErrors#LOST} or {@link MySqlErrors#NONE}. */
+    /** Returns the server's number of an error, for a dialect that reads numbers instead of SQLSTATEs. */
     int number(Throwable error);
 }

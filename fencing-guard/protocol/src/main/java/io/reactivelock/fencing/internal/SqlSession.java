@@ -43,7 +43,7 @@ public interface SqlSession<C> {
     /** Returns an object that stays the same for each borrower of this connection. */
     Object identity();
 
-    /** Returns the session id in the greeting of a MySQL server, or -1 if the driver does not keep it. */
+    /** Returns the session id in the server's greeting, or -1 if the driver does not keep it. */
     default long greetedId() {
         return -1;
     }

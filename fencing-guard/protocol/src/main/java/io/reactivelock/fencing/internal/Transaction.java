@@ -7,9 +7,11 @@ import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Signal;
@@ -27,7 +29,7 @@ public final class Transaction<C> {
     private final FencedLeases<C> fenced;
     private final Context context;
     private final Interrupts interrupts;
-    private KeepAlive keepAlive = KeepAlive.NONE;
+    private Supplier<Disposable> keepAlive = Disposables::disposed;
     private @Nullable FencingToken checked;
     private volatile @Nullable Gate gate;
     private boolean refusesEndings;
@@ -42,7 +44,8 @@ public final class Transaction<C> {
      * @param what the description of the operation, for error messages
      * @param open begins the transaction, and emits whether the work must run
      */
-    record Form(String what, Function<Transaction<?>, Mono<Boolean>> open, Function<Transaction<?>, Mono<?>> commit) {}
+    public record Form(
+            String what, Function<Transaction<?>, Mono<Boolean>> open, Function<Transaction<?>, Mono<?>> commit) {}
 
     Transaction(Form form, Link<C> link, Transactions<C> transactions, Context context) {
         this.form = form;
@@ -70,16 +73,17 @@ public final class Transaction<C> {
         }
     }
 
-    Link<C> link() {
+    public Link<C> link() {
         return link;
     }
 
     /** Returns the subscriber's own Context. */
-    Context context() {
+    public Context context() {
         return context;
     }
 
-    void keepAliveDuringWork(KeepAlive value) {
+    /** Sets the start of the keep-alives, which end with the work. */
+    public void keepAliveDuringWork(Supplier<Disposable> value) {
         keepAlive = value;
     }
 
@@ -94,7 +98,7 @@ public final class Transaction<C> {
     }
 
     /** Tells whether a user's work has had the connection, and so could have ended the transaction. */
-    boolean wasLent() {
+    public boolean wasLent() {
         return gate != null;
     }
 
@@ -104,21 +108,21 @@ public final class Transaction<C> {
     }
 
     /** Notes whether each lock wait of this transaction lasts exactly the guard's lock timeout. */
-    void hasLockTimeout(boolean value) {
+    public void hasLockTimeout(boolean value) {
         hasLockTimeout = value;
     }
 
-    boolean hasLockTimeout() {
+    public boolean hasLockTimeout() {
         return hasLockTimeout;
     }
 
     /** Sets a statement that leaves in the round trip of the commit. Its failure must abort the transaction. */
-    void sendWithCommit(Sql statement) {
+    public void sendWithCommit(Sql statement) {
         last = statement;
     }
 
     /** Sends a commit, behind the statement of {@link #sendWithCommit}. */
-    Mono<Reply> sendCommit(String commit) {
+    public Mono<Reply> sendCommit(String commit) {
         return last == null ? link.send(commit) : Link.pipeline(link.send(last), link.send(commit));
     }
 
@@ -151,7 +155,7 @@ public final class Transaction<C> {
         if (checked != null) {
             fenced.hold(checked, gate);
         }
-        Disposable signs = keepAlive.start(link.session());
+        Disposable signs = keepAlive.get();
         Mono<T> value = firstValue(link.session().handle(gate), work);
         return link.unlessCancelled(value.contextWrite(ofProtocol -> context))
                 .materialize()
@@ -226,7 +230,7 @@ public final class Transaction<C> {
     }
 
     /** Signals any error, even one that Reactor would throw as fatal. */
-    static <T> Mono<T> fail(Throwable error) {
+    public static <T> Mono<T> fail(Throwable error) {
         return Mono.<T>error(error).hide();
     }
 }

@@ -65,7 +65,7 @@ public final class Transactions<C> {
         this.pool = pool;
         this.fenced = fenced;
         this.options = Objects.requireNonNull(options, "options");
-        this.dialect = pool.isMySql() ? new MySqlDialect(pool, options) : new PostgresDialect(pool, options);
+        this.dialect = pool.dialect(options);
         this.timeouts = new ReplyTimeouts(options.replyTimeout());
         this.lender = new Lender<>(pool.borrow().map(session -> new Link<>(session, dialect, timeouts)), timeouts);
     }
@@ -82,12 +82,12 @@ public final class Transactions<C> {
         return timeouts;
     }
 
-    Dialect dialect() {
+    public Dialect dialect() {
         return dialect;
     }
 
     /** Runs read-only statements. A lost reply is transient, because they change nothing. */
-    <T> Mono<T> ask(String what, Function<Link<?>, Mono<T>> statements) {
+    public <T> Mono<T> ask(String what, Function<Link<?>, Mono<T>> statements) {
         return inAutoCommit(what, false, statements, e -> dialect.own(what, Stage.OPEN, e));
     }
 
@@ -97,12 +97,12 @@ public final class Transactions<C> {
     }
 
     /** Like {@link #committed}, for procedures that reject a foreign transaction themselves. */
-    <T> Mono<T> procedures(String what, Function<Link<?>, Mono<T>> calls) {
+    public <T> Mono<T> procedures(String what, Function<Link<?>, Mono<T>> calls) {
         return inAutoCommit(what, true, calls, e -> dialect.own(what, Stage.COMMIT, e));
     }
 
     /** Like {@link #committed}, but the errors of a user's SQL pass through. */
-    <T> Mono<T> ofUser(String what, Function<Link<?>, Mono<T>> statements) {
+    public <T> Mono<T> ofUser(String what, Function<Link<?>, Mono<T>> statements) {
         return inAutoCommit(
                 what,
                 false,
@@ -127,7 +127,7 @@ public final class Transactions<C> {
     }
 
     /** Begins a transaction, runs the body unless the form skips it, and commits. A cancel stops only lent work. */
-    <T> Mono<T> run(Transaction.Form form, Function<Transaction<C>, Mono<T>> body) {
+    public <T> Mono<T> run(Transaction.Form form, Function<Transaction<C>, Mono<T>> body) {
         return Mono.deferContextual(context ->
                 borrow(form.what(), link -> new Transaction<>(form, link, this, Context.of(context)).run(body)));
     }

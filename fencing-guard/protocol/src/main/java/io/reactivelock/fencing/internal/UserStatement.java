@@ -5,10 +5,6 @@ public record UserStatement(StatementKind kind, CharSequence sql) {
     /** A request without SQL of the application, such as a savepoint. */
     public static final UserStatement NONE = new UserStatement(StatementKind.READ, "");
 
-    public static UserStatement of(String sql, boolean isMySql) {
-        return new UserStatement(StatementKind.of(sql, isMySql), sql);
-    }
-
     /** Returns a batch that ends with the next statement. It takes over this batch's text, which can be long. */
     public UserStatement and(UserStatement next) {
         StringBuilder batch = sql instanceof StringBuilder text ? text : new StringBuilder(sql);

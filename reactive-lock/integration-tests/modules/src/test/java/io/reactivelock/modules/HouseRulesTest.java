@@ -6,6 +6,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -28,6 +29,7 @@ import java.time.Instant;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -115,7 +117,7 @@ class HouseRulesTest {
                         "io.reactivelock.spi",
                         ENGINE,
                         "io.reactivelock.fencing",
-                        "io.reactivelock.fencing.internal",
+                        "io.reactivelock.fencing.internal..",
                         "io.reactivelock.fencing.postgresql",
                         "io.reactivelock.fencing.r2dbc.."));
     }
@@ -209,16 +211,9 @@ class HouseRulesTest {
                 "io.reactivelock",
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.postgresql");
-        needsOnly(
-                in("io.reactivelock.fencing.internal"),
-                "io.reactivelock",
-                "io.reactivelock.fencing",
-                "io.reactivelock.fencing.internal",
-                "io.reactivelock.fencing.postgresql",
-                "io.reactivelock.fencing.mysql.internal",
-                "io.reactivelock.sql.internal",
-                "reactor..",
-                "org.reactivestreams..");
+        protocolNeedsOnly("io.reactivelock.fencing.internal");
+        protocolNeedsOnly("io.reactivelock.fencing.internal.postgresql");
+        protocolNeedsOnly("io.reactivelock.fencing.internal.mysql", "io.reactivelock.fencing.mysql.internal");
         needsOnly(
                 in("io.reactivelock.fencing.r2dbc.."),
                 "io.reactivelock",
@@ -228,6 +223,15 @@ class HouseRulesTest {
                 "io.r2dbc.postgresql.api", // the SPI cannot cancel a statement
                 "reactor..",
                 "org.reactivestreams..");
+    }
+
+    @Test
+    @DisplayName("name no database in the rules of the guard's protocol")
+    void protocolRulesNameNoDatabase() {
+        String database = "(?i).*(postgres|mysql|mariadb)[^.]*";
+        JavaClasses rules = in("io.reactivelock.fencing.internal");
+        noClasses().should().dependOnClassesThat().haveNameMatching(database).check(rules);
+        noMembers().should().haveNameMatching(database).check(rules);
     }
 
     @Test
@@ -305,6 +309,20 @@ class HouseRulesTest {
                 .onlyDependOnClassesThat(
                         resideInAnyPackage("java..", "org.jspecify..", SHARED).or(resideInAnyPackage(packages)))
                 .check(classes);
+    }
+
+    /** Checks a package of the protocol. The guard's shared public types, such as RowFence, are in "postgresql". */
+    private static void protocolNeedsOnly(String own, String... further) {
+        Stream<String> shared = Stream.of(
+                own,
+                "io.reactivelock",
+                "io.reactivelock.fencing",
+                "io.reactivelock.fencing.internal",
+                "io.reactivelock.fencing.postgresql",
+                "io.reactivelock.sql.internal",
+                "reactor..",
+                "org.reactivestreams..");
+        needsOnly(in(own), Stream.concat(shared, Stream.of(further)).toArray(String[]::new));
     }
 
     private static void needsNone(JavaClasses classes, String... packages) {

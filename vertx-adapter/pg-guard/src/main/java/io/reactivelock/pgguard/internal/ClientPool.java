@@ -1,8 +1,12 @@
 package io.reactivelock.pgguard.internal;
 
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.Dialect;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
-import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.internal.mysql.MySqlDialect;
+import io.reactivelock.fencing.internal.mysql.MySqlErrors;
+import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.vertx.core.VertxException;
 import io.vertx.sqlclient.ClosedConnectionException;
@@ -23,6 +27,11 @@ public record ClientPool(Pool pool, boolean isMySql) implements SqlPool<SqlConne
 
     public ClientPool {
         Objects.requireNonNull(pool, "pool");
+    }
+
+    @Override
+    public Dialect dialect(FencingGuardOptions options) {
+        return isMySql ? new MySqlDialect(this, options) : new PostgresDialect(this, options);
     }
 
     @Override

@@ -44,7 +44,8 @@ public final class MySqlSchema {
 
     /**
      * Returns the statements that create the objects missing from the reply of {@link #EXISTING}. Send them in
-     * auto-commit after {@link #MODE}, ignore an error that {@link MySqlErrors#isAlreadyDone}, and {@link #verify} the result.
+     * auto-commit after {@link #MODE}, ignore the error for an object that another session has just created, and
+     * {@link #verify} the result.
      */
     public List<String> create(Collection<String> existing) {
         return missing(existing).stream().map(OBJECTS::get).toList();

@@ -1,9 +1,6 @@
 /**
- * The schema, statements and error numbers of the guards for MySQL and MariaDB, without a driver. This package is not
- * API: it changes without notice.
- *
- * <p>Calls have {@code ?} for their parameters. Names travel as hexadecimal UTF-8, so that neither the character set
- * nor the {@code sql_mode} of a session changes them.
+ * The guard's SQL script for MySQL and MariaDB, and the class that reads it. On the module path, a class finds only the
+ * resources of its own jar. This package is not API: it changes without notice.
  */
 @NullMarked
 package io.reactivelock.fencing.mysql.internal;

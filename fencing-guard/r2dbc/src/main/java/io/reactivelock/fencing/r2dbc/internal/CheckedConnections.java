@@ -28,7 +28,6 @@ public final class CheckedConnections {
     private static final Map<ConnectionFactory, WeakReference<FencedLeases<Connection>>> LEASES = new WeakHashMap<>();
 
     private final FencedLeases<Connection> leases;
-    private final boolean isMySql;
     private final Function<ContextView, @Nullable Object> scope;
 
     /**
@@ -36,7 +35,6 @@ public final class CheckedConnections {
      */
     public CheckedConnections(ConnectionFactory factory, Function<ContextView, @Nullable Object> scope) {
         this.leases = leasesOf(factory);
-        this.isMySql = R2dbcPool.isMySql(factory);
         this.scope = scope;
         leases.use();
     }
@@ -62,8 +60,7 @@ public final class CheckedConnections {
                             .contextWrite(Lender::exempt) // a factory below a pool must not check the same connection
                             .map(connection -> leased(connection) != null
                                     ? connection
-                                    : LeasedHandle.of(
-                                            new LeasedConnection(connection, chain, scope.apply(context), isMySql)));
+                                    : LeasedHandle.of(new LeasedConnection(connection, chain, scope.apply(context))));
         });
     }
 

@@ -45,7 +45,6 @@ final class LeasedConnection {
     private final Connection real;
     private final FencedLeases.Chain<Connection> chain;
     private final @Nullable Object scope;
-    private final boolean isMySql;
     private final AtomicReference<Mono<Void>> lastTurn = new AtomicReference<>(Mono.empty());
     private final AtomicInteger autoCommitWrites = new AtomicInteger();
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
@@ -56,11 +55,10 @@ final class LeasedConnection {
     private volatile boolean isClosed;
     private volatile boolean isBroken;
 
-    LeasedConnection(Connection real, FencedLeases.Chain<Connection> chain, @Nullable Object scope, boolean isMySql) {
+    LeasedConnection(Connection real, FencedLeases.Chain<Connection> chain, @Nullable Object scope) {
         this.real = real;
         this.chain = chain;
         this.scope = scope;
-        this.isMySql = isMySql;
         this.current = chain.on(real, scope);
         if (scope != null) {
             watch.update(Flux.interval(UNUSED)
@@ -103,7 +101,7 @@ final class LeasedConnection {
     }
 
     UserStatement statement(@Nullable Object sql) {
-        return UserStatement.of(String.valueOf(sql), isMySql);
+        return chain.guard().statement(String.valueOf(sql));
     }
 
     boolean isAutoCommit() {

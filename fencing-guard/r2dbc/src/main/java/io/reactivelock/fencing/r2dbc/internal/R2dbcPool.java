@@ -5,10 +5,13 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcRollbackException;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.Dialect;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.internal.Transactions;
-import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.internal.mysql.MySqlDialect;
+import io.reactivelock.fencing.internal.mysql.MySqlErrors;
+import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.MySqlDrivers;
 import io.reactivelock.sql.internal.PooledConnections;
@@ -49,9 +52,13 @@ public final class R2dbcPool implements SqlPool<Connection> {
         }
     }
 
-    @Override
-    public boolean isMySql() {
+    boolean isMySql() {
         return isMySql;
+    }
+
+    @Override
+    public Dialect dialect(FencingGuardOptions options) {
+        return isMySql ? new MySqlDialect(this, options) : new PostgresDialect(this, options);
     }
 
     @Override

@@ -2,8 +2,8 @@ package io.reactivelock.fencing.r2dbc.tools;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcTransientResourceException;
-import io.reactivelock.fencing.internal.MySqlWaits;
 import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.mysql.MySqlWaits;
 import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
 import io.reactivelock.sql.internal.MySqlFailure;
 import java.util.Collection;

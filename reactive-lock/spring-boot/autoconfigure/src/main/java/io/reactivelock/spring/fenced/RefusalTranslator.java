@@ -7,7 +7,7 @@ import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
-import io.reactivelock.fencing.mysql.internal.MySqlErrors;
+import io.reactivelock.fencing.internal.mysql.MySqlErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.spring.UnfencedWriteException;

@@ -1,0 +1,72 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.shared.internal.Checks;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Objects;
+
+/** Validation and encoding of the guard's arguments. */
+final class MySqlArguments {
+    private static final int MAX_LENGTH = 512;
+
+    /** Differs from the holder of a fenced-off row, which is zero. Spells "nobody". */
+    private static final String PRESENTED_NOBODY = "000000000000000000006e6f626f6479";
+
+    private MySqlArguments() {}
+
+    /** Validates a name, and returns it as a parameter for {@code UNHEX(?)}. */
+    static String name(String what, String name) {
+        requireName(what, name);
+        return hex(name);
+    }
+
+    static void requireName(String what, String name) {
+        if (Objects.requireNonNull(name, what).isEmpty() || name.length() > MAX_LENGTH) {
+            throw new IllegalArgumentException(
+                    what + " must have 1 to " + MAX_LENGTH + " characters, but had " + name.length());
+        }
+        Checks.validUnicode(what, name);
+    }
+
+    /** Returns a text as a parameter for {@code UNHEX(?)}. */
+    static String hex(String text) {
+        return HexFormat.of().formatHex(text.getBytes(UTF_8));
+    }
+
+    /** Rounds up, because the timeouts of the server are whole seconds. */
+    static int seconds(Duration time) {
+        return (int) time.plusNanos(999_999_999).toSeconds();
+    }
+
+    /** Validates a resource with its token, and returns the resource as a parameter for {@code UNHEX(?)}. */
+    static String resource(String resource, FencingToken token) {
+        requireResource(resource, token);
+        return hex(resource);
+    }
+
+    static void requireResource(String resource, FencingToken token) {
+        Objects.requireNonNull(token, "token");
+        requireName("resource", resource);
+        token.requireFor(resource);
+        requireToken("token", token.value());
+    }
+
+    static void requireToken(String what, long value) {
+        if (value < 1 || value > PostgresFence.MAX_TOKEN) {
+            throw new IllegalArgumentException(
+                    what + " must be 1 to " + PostgresFence.MAX_TOKEN + ", but was " + value);
+        }
+    }
+
+    /** Returns the holder to send. A token from another source can have the holder of a fenced-off row. (O4) */
+    static String holder(FencingToken token) {
+        return token.holder().equals(FencingGuard.NOBODY)
+                ? PRESENTED_NOBODY
+                : token.holder().toString();
+    }
+}

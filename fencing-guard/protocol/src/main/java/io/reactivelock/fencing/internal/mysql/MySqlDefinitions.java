@@ -1,0 +1,142 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.mysql.internal.MySqlSchema;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.RowFence;
+import java.util.List;
+import java.util.function.Function;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The DDL of the guard for MySQL: its schema, the triggers of enforced tables, and the columns of row fences. */
+final class MySqlDefinitions {
+    private final Transactions<?> transactions;
+    private final MySqlErrors errors;
+    private final MySqlDefiners definers;
+    private final MySqlSchema schema = MySqlSchema.load();
+
+    MySqlDefinitions(Transactions<?> transactions, MySqlErrors errors) {
+        this.transactions = transactions;
+        this.errors = errors;
+        this.definers = new MySqlDefiners(errors);
+    }
+
+    Mono<Void> createSchema() {
+        String what = "createSchema";
+        return transactions.committed(
+                what,
+                link -> objects(link, what)
+                        .flatMap(existing -> create(link, existing))
+                        .then(verify(link, what)));
+    }
+
+    /** A user who may not create procedures keeps the complete schema of an earlier release. */
+    private Mono<Void> create(Link<?> link, List<String> existing) {
+        List<String> missing = schema.create(existing);
+        if (missing.isEmpty()) {
+            return Mono.empty();
+        }
+        link.markUnusable(); // the mode stays in the session
+        return link.send(MySqlSchema.MODE)
+                .then(run(link, missing))
+                .onErrorComplete(e ->
+                        errors.isRejection(e) && MySqlSchema.required(existing).isEmpty());
+    }
+
+    Mono<Void> verifySchema() {
+        String what = "verifySchema";
+        return transactions.ask(what, link -> verify(link, what).then(definers.verify(link, what)));
+    }
+
+    Mono<Void> enforce(String name, String expression) {
+        MySqlTable table = MySqlTable.parse(name);
+        String probe = MySqlTriggers.probe(table, expression);
+        String what = "enforce on table " + excerpt(name);
+        FenceCall existing = MySqlTriggers.existing(what, table);
+        return alter(
+                what,
+                link -> verify(link, what)
+                        .then(link.send(probe))
+                        .then(link.row(Sql.of(MySqlTriggers.DATABASE)))
+                        .zipWhen(
+                                database -> texts(link, table.columns(what)),
+                                (database, columns) ->
+                                        new MySqlTriggers(what, table, expression, database.text(), columns))
+                        .flatMap(triggers -> texts(link, existing)
+                                .flatMap(before -> install(link, what, table, triggers, before))
+                                .then(texts(link, existing))
+                                .doOnNext(after -> triggers.verify(what, after)))
+                        .onErrorMap(e -> errors.ofTriggers(what, e))
+                        .then());
+    }
+
+    /** Triggers that may work are replaced too, but only if this user has the rights. */
+    private Mono<Void> install(
+            Link<?> link, String what, MySqlTable table, MySqlTriggers triggers, List<String> before) {
+        Mono<Void> replace = run(link, triggers.replace(before));
+        Mono<Void> complete = run(link, triggers.install(before));
+        return definers.of(link, what, table).flatMap(state -> switch (state) {
+            case WORKING -> complete;
+            case BROKEN -> replace;
+            case UNKNOWN -> replace.onErrorResume(errors::lacksTriggerRight, e -> complete);
+        });
+    }
+
+    Mono<Void> lift(String name) {
+        MySqlTable table = MySqlTable.parse(name);
+        String what = "lift on table " + excerpt(name);
+        return alter(
+                what,
+                link -> link.send(MySqlTriggers.probeRight(table))
+                        .onErrorComplete(errors::isUnknownColumn)
+                        .then(texts(link, MySqlTriggers.existing(what, table)))
+                        .flatMap(existing -> run(link, MySqlTriggers.drop(table, existing)))
+                        .onErrorMap(e -> errors.ofTriggers(what, e)));
+    }
+
+    Mono<Void> fenceRows(RowFence rows) {
+        MySqlTable table = MySqlTable.parse(rows.table());
+        String what = "fenceRows on table " + excerpt(rows.table());
+        return alter(
+                what,
+                link -> texts(link, table.columns(what))
+                        .flatMap(columns -> run(link, MySqlRowFence.addColumns(what, table, columns))));
+    }
+
+    /** Runs DDL on a user's table. It waits for the table up to the lock timeout. */
+    private Mono<Void> alter(String what, Function<Link<?>, Mono<Void>> statements) {
+        return transactions.committed(what, link -> {
+            link.markUnusable(); // the timeout and the mode stay in the session
+            return link.send(MySqlTransaction.limitTableWaits(transactions.options()))
+                    .then(link.send(MySqlTriggers.MODE))
+                    .then(statements.apply(link));
+        });
+    }
+
+    private Mono<Void> verify(Link<?> link, String what) {
+        return objects(link, what)
+                .doOnNext(existing -> schema.verify(what, existing))
+                .then();
+    }
+
+    private Mono<List<String>> objects(Link<?> link, String what) {
+        return link.send(MySqlSchema.EXISTING).map(Reply::texts).onErrorMap(e -> errors.own(what, Stage.OPEN, e));
+    }
+
+    private Mono<Void> run(Link<?> link, List<String> statements) {
+        return Flux.fromIterable(statements)
+                .concatMap(sql -> link.send(sql).onErrorComplete(errors::isAlreadyDone))
+                .then();
+    }
+
+    private static Mono<List<String>> texts(Link<?> link, FenceCall call) {
+        return link.send(call).map(Reply::texts);
+    }
+}

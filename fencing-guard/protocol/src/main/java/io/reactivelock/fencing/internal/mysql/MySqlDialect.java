@@ -1,0 +1,291 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.Dialect;
+import io.reactivelock.fencing.internal.Fences;
+import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Operations;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.SqlPool;
+import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.sql.internal.MySqlAddress;
+import io.reactivelock.sql.internal.MySqlSessions;
+import io.reactivelock.sql.internal.Turns;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import reactor.core.publisher.Mono;
+
+/** The errors and the transactions of MySQL and MariaDB. A connection goes back with its own settings, or is closed. */
+public final class MySqlDialect implements Dialect {
+    private static final String BLOCKED = "SELECT 1 FROM information_schema.processlist"
+            + " WHERE state LIKE 'Waiting for %' AND INSTR(info, 'fencing_guard') > 0 AND id = ";
+
+    /** Fails in auto-commit, where a savepoint ends with its statement. */
+    private static final List<String> PROBE =
+            List.of("SAVEPOINT fencing_guard_probe", "RELEASE SAVEPOINT fencing_guard_probe");
+
+    private static final String OPEN = "CALL fencing_guard_open(?, ?, ?, ?, UNHEX(?), UNHEX(?), ?)";
+    private static final List<Object> NO_ID = List.of("", "");
+
+    private final MySqlErrors errors;
+    private final FencingGuardOptions options;
+
+    /** The tools also serve an earlier schema, or a user without the right EXECUTE, with more statements. */
+    private volatile boolean hasProcedures = true;
+
+    /** Each interrupt needs a connection, so they take turns. */
+    private final Turns interrupts = new Turns();
+
+    public MySqlDialect(SqlPool<?> pool, FencingGuardOptions options) {
+        this.errors = new MySqlErrors(pool::number);
+        this.options = options;
+    }
+
+    /** Reads the reply to a begin, and returns whether the work must run. */
+    static boolean begun(Transaction<?> transaction, Reply reply) {
+        transaction.link().pin(reply.text().substring(2));
+        return reply.text().startsWith("1");
+    }
+
+    @Override
+    public Mono<Void> interrupt(Link<?> link, boolean isLast) {
+        link.markUnusable(); // the server replies before the kill has its effect
+        return address(link)
+                .map(address -> beside(link, second -> second.send(address.kill(isLast ? "CONNECTION" : "QUERY"))))
+                .orElseGet(() -> isLast && link.session().greetedId() < 0 ? killIfBlocked(link) : Mono.empty());
+    }
+
+    /**
+     * Without the server's greeting, a proxy cannot be ruled out. So the session is killed only if it is stuck in a
+     * statement of the guard, as during a backup. (G12)
+     */
+    private Mono<Void> killIfBlocked(Link<?> link) {
+        return Mono.justOrEmpty(MySqlSessions.firstAddress(link.session().identity()))
+                .flatMap(address -> beside(
+                        link,
+                        second -> second.send(BLOCKED + address.session())
+                                .filter(blocked -> !blocked.rows().isEmpty())
+                                .flatMap(blocked -> second.send(address.kill("CONNECTION")))));
+    }
+
+    private static Optional<MySqlAddress> address(Link<?> link) {
+        return link.pinnedSession()
+                .map(MySqlAddress::parse)
+                .or(() -> MySqlSessions.directAddress(
+                        link.session().identity(), link.session().greetedId()));
+    }
+
+    private Mono<Void> beside(Link<?> link, Function<Link<?>, Mono<Reply>> request) {
+        return interrupts
+                .take(link.beside().lend(second -> request.apply(second).onErrorComplete(e -> second.isCancelled())))
+                .then();
+    }
+
+    /** A session with {@code autocommit = 0} has it on for the call. */
+    @Override
+    public <T> Mono<T> inAutoCommit(Link<?> link, String what, Supplier<Mono<T>> call) {
+        Object session = link.session().identity();
+        boolean isReportedOff = link.session().state() == SqlSession.State.OPEN;
+        if (!isReportedOff && MySqlSessions.isKnownToAutoCommit(session)) {
+            return call.get();
+        }
+        Mono<?> restore = Mono.defer(() -> link.isUnusable() ? Mono.empty() : link.send(MySqlSessions.RESTORE))
+                .doOnError(e -> link.markUnusable())
+                .onErrorComplete();
+        return MySqlSessions.toAutoCommit(
+                        session, isReportedOff, sql -> link.send(sql).map(Reply::texts))
+                .doOnError(e -> link.markUnusable())
+                .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
+                .flatMap(wasOff -> wasOff
+                        ? call.get().materialize().delayUntil(end -> restore).dematerialize()
+                        : call.get());
+    }
+
+    /** An error that is not the server's says nothing about the commit. */
+    Throwable ofCommit(Link<?> link, String what, Throwable error) {
+        Throwable translated = errors.own(what, Stage.COMMIT, error);
+        if (translated != error) {
+            return translated;
+        }
+        link.markUnusable();
+        return new FencingGuardException(
+                Kind.UNKNOWN, what + ": no confirmation, so it may have been committed: " + error, error);
+    }
+
+    MySqlErrors errors() {
+        return errors;
+    }
+
+    @Override
+    public Throwable ofConnecting(String what, Throwable error) {
+        return errors.ofConnecting(what, error);
+    }
+
+    @Override
+    public Throwable own(String what, Stage stage, Throwable error) {
+        return errors.own(what, stage, error);
+    }
+
+    @Override
+    public Throwable ofUser(String what, Stage stage, Throwable error) {
+        return errors.ofUser(what, stage, error);
+    }
+
+    @Override
+    public boolean endsConnection(Throwable error) {
+        return errors.endsConnection(error);
+    }
+
+    @Override
+    public boolean isLost(Throwable error) {
+        return errors.isLost(error);
+    }
+
+    @Override
+    public boolean isForeignTransaction(Throwable error) {
+        return errors.isForeignTransaction(error);
+    }
+
+    /** The statements wait for the answer, because DDL would commit a foreign transaction. */
+    @Override
+    public <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements) {
+        return link.sendAll(PROBE)
+                .flatMap(isOpen -> Mono.error(link.foreignTransaction()))
+                .onErrorComplete(errors::isMissingSavepoint)
+                .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
+                .then(statements);
+    }
+
+    @Override
+    public Transaction.Form unfenced(String what, Isolation level) {
+        return new Transaction.Form(
+                what,
+                transaction -> open(transaction, what, level, NO_ID, Duration.ZERO, Mono.just(true)),
+                transaction -> hasProcedures ? commit(transaction.link(), what) : commitInSteps(transaction, what));
+    }
+
+    @Override
+    public Mono<Isolation> isolation(Link<?> link) {
+        return link.send("SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')")
+                .map(reply -> Isolation.parse(String.valueOf(reply.value(1))));
+    }
+
+    @Override
+    public boolean endsTransaction(String sql) {
+        return MySqlStatements.endsTransaction(sql);
+    }
+
+    @Override
+    public StatementKind kindOf(String sql) {
+        return MySqlStatements.kindOf(sql);
+    }
+
+    /**
+     * Begins a transaction without a fence, and emits whether the operation is new.
+     *
+     * @param id the consumer and the id of an operation, in hexadecimal
+     * @param insert stores that id, if the procedure cannot
+     */
+    Mono<Boolean> open(
+            Transaction<?> transaction,
+            String what,
+            Isolation level,
+            List<Object> id,
+            Duration maxWait,
+            Mono<Boolean> insert) {
+        Mono<Boolean> inSteps =
+                Mono.defer(() -> openInSteps(transaction, what, level)).then(insert);
+        if (!hasProcedures) {
+            return inSteps;
+        }
+        List<Object> values = List.of(
+                transaction.wasLent() ? 1 : 0,
+                level.name(),
+                MySqlArguments.seconds(options.lockTimeout()),
+                MySqlArguments.seconds(options.idleInTransactionTimeout()),
+                id.get(0),
+                id.get(1),
+                MySqlArguments.seconds(maxWait));
+        return transaction
+                .link()
+                .row(new Sql(OPEN, values, false))
+                .doOnNext(reply -> transaction.hasLockTimeout("exact".equals(reply.value(1))))
+                .map(reply -> begun(transaction, reply))
+                .onErrorResume(errors::lacksProcedure, missing -> {
+                    hasProcedures = false;
+                    return inSteps;
+                });
+    }
+
+    private Mono<?> openInSteps(Transaction<?> transaction, String what, Isolation level) {
+        Link<?> link = transaction.link();
+        List<String> begin = new ArrayList<>(MySqlTransaction.begin(options, level.clause()));
+        begin.add("SELECT CONCAT('1 ', " + MySqlAddress.SQL + ")");
+        Mono<Boolean> open = link.sendAll(begin).map(reply -> begun(transaction, reply));
+        if (transaction.wasLent()) {
+            return rollBack(link).then(open);
+        }
+        return link.session().state() == SqlSession.State.UNKNOWN ? unlessInTransaction(link, what, open) : open;
+    }
+
+    /** Commits with the procedure. Only its own row confirms the commit. */
+    Mono<Reply> commit(Link<?> link, String what) {
+        return link.row(Sql.of(MySqlFence.COMMIT))
+                .filter(reply -> reply.text().equals(MySqlFence.COMMITTED))
+                .single()
+                .onErrorMap(e -> ofCommit(link, what, e));
+    }
+
+    /** A failed reset does not undo the commit. */
+    private Mono<Reply> commitInSteps(Transaction<?> transaction, String what) {
+        Link<?> link = transaction.link();
+        return (transaction.wasLent() ? link.send(MySqlTransaction.STILL_OPEN) : Mono.empty())
+                .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
+                .then(link.send(MySqlTransaction.COMMIT).onErrorMap(e -> ofCommit(link, what, e)))
+                .then(link.send(MySqlTransaction.RESET)
+                        .doOnError(e -> link.markUnusable())
+                        .onErrorComplete());
+    }
+
+    /** A cancel ends with a closed connection, because it can leave a driver with a half-read reply. */
+    @Override
+    public Mono<Void> rollBack(Link<?> link) {
+        if (link.isCancelled()) {
+            link.markUnusable();
+            return link.send(MySqlTransaction.ROLLBACK).then();
+        }
+        return link.sendAll(List.of(MySqlTransaction.ROLLBACK, MySqlTransaction.RESET))
+                .then();
+    }
+
+    @Override
+    public <T> Mono<T> failed(Link<?> link, Throwable error) {
+        if (errors.endsConnection(error)) {
+            link.markUnusable();
+        }
+        return Transaction.fail(error);
+    }
+
+    @Override
+    public Fences fences(Transactions<?> transactions, Leases leases) {
+        return new MySqlFences(transactions, this, leases);
+    }
+
+    @Override
+    public Operations operations(Transactions<?> transactions) {
+        return new MySqlOperationIds(transactions, this);
+    }
+}

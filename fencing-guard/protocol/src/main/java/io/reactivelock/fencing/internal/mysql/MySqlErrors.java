@@ -1,0 +1,258 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.MySqlSessions;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The translation of MySQL's errors into the guard's exceptions. It reads error numbers, because the drivers disagree
+ * about classes and SQLSTATEs. Errors that do not concern the guard are returned unchanged. Immutable.
+ */
+public final class MySqlErrors {
+    /** The number for an error that comes from neither the database nor the network. */
+    public static final int NONE = 0;
+
+    /** The number for a lost connection or a missing reply. */
+    public static final int LOST = 2013;
+
+    /** The number with which an enforced table rejects a write. */
+    public static final int UNGUARDED = 31105;
+
+    private static final int STALE = 31101;
+    private static final int LOCK_TIMEOUT = 1205;
+    private static final Pattern HIGHEST = Pattern.compile("the token is stale, the highest is (\\d+)");
+
+    private final ToIntFunction<Throwable> numbers;
+
+    /**
+     * @param numbers returns the server's error number of a driver's exception, or {@link #LOST} or {@link #NONE}
+     */
+    public MySqlErrors(ToIntFunction<Throwable> numbers) {
+        this.numbers = numbers;
+    }
+
+    /** Translates a failure to get a connection. A rejected login and an unknown database are permanent. */
+    public FencingException ofConnecting(String what, Throwable error) {
+        Kind kind = MySqlFailure.isRefusedLogin(error, numbers) ? Kind.PERMANENT : Kind.TRANSIENT;
+        return failed(what, kind, "no connection: " + error.getMessage(), error);
+    }
+
+    /** Translates a rejected token and a lock timeout of a call that waits only for a fence. Call it first. */
+    public Throwable ofFence(String what, String resource, FencingToken token, Throwable error) {
+        Matcher highest = HIGHEST.matcher(String.valueOf(error.getMessage()));
+        return numbers.applyAsInt(error) == STALE && highest.find()
+                ? new StaleTokenException(resource, token.value(), Long.parseLong(highest.group(1)), error)
+                : ofFence(what, error);
+    }
+
+    /** Explains the lock timeout of a call that waits only for a fence. */
+    public Throwable ofFence(String what, Throwable error) {
+        return numbers.applyAsInt(error) == LOCK_TIMEOUT
+                ? failed(
+                        what,
+                        Kind.TRANSIENT,
+                        "an earlier holder's transaction is still open on this resource; try again ("
+                                + error.getMessage() + ")",
+                        error)
+                : error;
+    }
+
+    /** Translates the lock timeout of {@link MySqlOperations#begin}. Call it before {@link #own}. */
+    public Throwable ofOperation(String what, Throwable error) {
+        return numbers.applyAsInt(error) == LOCK_TIMEOUT ? FencingGuardException.stillRunning(what, error) : error;
+    }
+
+    /** Explains why a strict session rejected {@link MySqlOperations#remember}. Call it before {@link #own}. */
+    public Throwable ofResult(String what, Throwable error) {
+        return numbers.applyAsInt(error) == 1406 ? resultTooLong(what, error) : error;
+    }
+
+    /** Creates the exception for a server that accepts no writes on this connection. */
+    public static FencingGuardException notServing(String what, String reason, @Nullable Throwable cause) {
+        return failed(what, Kind.TRANSIENT, "the server is read-only or closed the session: " + reason, cause);
+    }
+
+    /** Creates the exception for a result that its column cannot hold. */
+    public static FencingGuardException resultTooLong(String what, @Nullable Throwable cause) {
+        return new FencingGuardException(
+                Kind.PERMANENT,
+                what + ": too long for its column, which holds 65,535 bytes as TEXT; run ALTER TABLE"
+                        + " fencing_guard_operation MODIFY result MEDIUMTEXT CHARACTER SET utf8mb4",
+                cause);
+    }
+
+    /** Translates the error of one of the guard's own statements. Every database error becomes a guard exception. */
+    public Throwable own(String what, Stage stage, Throwable error) {
+        if (error instanceof MySqlSessions.StatementLogException) {
+            return failed(what, Kind.PERMANENT, String.valueOf(error.getMessage()), null);
+        }
+        if (kind(numbers.applyAsInt(error)) == MySqlFailure.EXHAUSTED) {
+            String message = "the server is out of memory or space: " + error.getMessage();
+            return stage == Stage.COMMIT
+                    ? failed(what, Kind.UNKNOWN, "no confirmation, so it may have been committed: " + message, error)
+                    : failed(what, Kind.TRANSIENT, message, error);
+        }
+        Throwable translated = ofUser(what, stage, error);
+        return translated == error && numbers.applyAsInt(error) != NONE
+                ? failed(what, Kind.PERMANENT, String.valueOf(error.getMessage()), error)
+                : translated;
+    }
+
+    /** Translates the error of a check on the caller's connection, which the guard cannot replace. (E18) */
+    public Throwable ofCaller(String what, Throwable error) {
+        return kind(numbers.applyAsInt(error)) == MySqlFailure.NOT_PRIMARY
+                ? failed(what, Kind.PERMANENT, "not the primary, or read-only: " + error.getMessage(), error)
+                : own(what, Stage.OPEN, error);
+    }
+
+    /** Translates the error of a statement with user SQL, if it concerns the fence, transaction or connection. */
+    public Throwable ofUser(String what, Stage stage, Throwable error) {
+        FencingException translated = translate(what, stage, numbers.applyAsInt(error), error);
+        return translated == null ? error : translated;
+    }
+
+    /** Explains a missing right to create or drop triggers. */
+    public Throwable ofTriggers(String what, Throwable error) {
+        return lacksTriggerRight(error)
+                ? failed(
+                        what,
+                        Kind.PERMANENT,
+                        "needs the TRIGGER right, and with a binary log also SUPER or log_bin_trust_function_creators: "
+                                + error.getMessage(),
+                        error)
+                : error;
+    }
+
+    /** Tells whether the connection must be closed after this error or its direct cause. (G10) */
+    public boolean endsConnection(Throwable error) {
+        MySqlFailure kind = kind(numberOrCause(error));
+        return kind.endsConnection() && kind != MySqlFailure.FOREIGN_TRANSACTION;
+    }
+
+    /** Tells whether the connection or a reply was lost. */
+    public boolean isLost(Throwable error) {
+        return kind(numbers.applyAsInt(error)).isLoss();
+    }
+
+    /** Tells whether a call found a transaction that it did not begin, and left that transaction alone. */
+    public boolean isForeignTransaction(Throwable error) {
+        return kind(numbers.applyAsInt(error)) == MySqlFailure.FOREIGN_TRANSACTION;
+    }
+
+    /** Tells whether a savepoint has ended with its transaction. */
+    public boolean isMissingSavepoint(Throwable error) {
+        return numbers.applyAsInt(error) == 1305;
+    }
+
+    /** Tells whether a procedure does not exist, or the user may not call it, or the session has no database. */
+    public boolean lacksProcedure(Throwable error) {
+        return Set.of(1046, 1305, 1370).contains(numbers.applyAsInt(error));
+    }
+
+    /** Tells whether an insert met an existing row. The transaction stays open. */
+    public boolean isDuplicateKey(Throwable error) {
+        return numbers.applyAsInt(error) == 1062;
+    }
+
+    /** Tells whether an error, translated or not, is a deadlock. The server has rolled the transaction back. */
+    public boolean isDeadlock(Throwable error) {
+        return numberOrCause(error) == 1213;
+    }
+
+    /** Tells whether {@link MySqlTriggers#probeRight} has found the right. */
+    public boolean isUnknownColumn(Throwable error) {
+        return numbers.applyAsInt(error) == 1054;
+    }
+
+    /** Tells whether the user may not create or drop a trigger. */
+    public boolean lacksTriggerRight(Throwable error) {
+        return Set.of(1142, 1227, 1419).contains(numbers.applyAsInt(error));
+    }
+
+    /** Tells whether the server has rejected a statement, and the session goes on. */
+    public boolean isRejection(Throwable error) {
+        int number = numbers.applyAsInt(error);
+        return number != NONE && (number == 1290 || number == 1836 || !endsConnection(error));
+    }
+
+    /** Tells whether the triggers of an enforced table have run, and have rejected a write. */
+    public boolean isUnguarded(Throwable error) {
+        return numbers.applyAsInt(error) == UNGUARDED;
+    }
+
+    /** Tells whether a trigger could not run, because its definer is missing or lacks a right. */
+    public boolean isOfDefiner(Throwable error) {
+        return Set.of(1044, 1045, 1142, 1143, 1370, 1449, 1698).contains(numbers.applyAsInt(error));
+    }
+
+    /** Tells whether DDL failed because another session has just created or dropped the same object. */
+    public boolean isAlreadyDone(Throwable error) {
+        return Set.of(1050, 1060, 1304, 1359, 1360).contains(numbers.applyAsInt(error));
+    }
+
+    /** Tells whether {@link MySqlFence#update} wrote nothing because it met a lock or an enforced table. */
+    public boolean needsTransaction(Throwable error) {
+        int number = numberOrCause(error);
+        return number == LOCK_TIMEOUT || number == 3572 || number == UNGUARDED;
+    }
+
+    private int numberOrCause(Throwable error) {
+        Throwable cause = error.getCause();
+        return numbers.applyAsInt(error instanceof FencingException && cause != null ? cause : error);
+    }
+
+    private static @Nullable FencingException translate(String what, Stage stage, int number, Throwable cause) {
+        String message = String.valueOf(cause.getMessage());
+        return switch (kind(number)) {
+            case UNKNOWN, INTERRUPTED ->
+                stage == Stage.COMMIT
+                        ? failed(
+                                what, Kind.UNKNOWN, "no confirmation, so it may have been committed: " + message, cause)
+                        : failed(what, Kind.TRANSIENT, "interrupted before the commit: " + message, cause);
+            case NOT_PRIMARY, CLOSED_IDLE -> notServing(what, message, cause);
+            case FOREIGN_TRANSACTION -> FenceErrors.transactionOpen(what);
+            case TRANSIENT -> failed(what, Kind.TRANSIENT, message, cause);
+            case EXHAUSTED, PERMANENT ->
+                switch (number) {
+                    case 31102, UNGUARDED, 31108 -> failed(what, Kind.PERMANENT, message, cause);
+                    case 31103 -> FenceErrors.autoCommit(what);
+                    case 31104, 1021 -> failed(what, Kind.TRANSIENT, message, cause); // an old snapshot, a full disk
+                    case 1146, 1305 -> missing(what, message, cause); // no such table, procedure or savepoint
+                    default -> null;
+                };
+        };
+    }
+
+    private static MySqlFailure kind(int number) {
+        return number == NONE ? MySqlFailure.PERMANENT : MySqlFailure.of(number);
+    }
+
+    private static @Nullable FencingException missing(String what, String message, Throwable cause) {
+        if (!message.contains("fencing_guard")) {
+            return null;
+        }
+        return message.contains("SAVEPOINT")
+                ? failed(
+                        what,
+                        Kind.PERMANENT,
+                        "the work ended the transaction itself, by DDL, a commit, a rollback or an ignored deadlock;"
+                                + " its later writes were rolled back",
+                        cause)
+                : failed(what, Kind.PERMANENT, "run createSchema() or its SQL script: " + message, cause);
+    }
+
+    private static FencingGuardException failed(String what, Kind kind, String message, @Nullable Throwable cause) {
+        return new FencingGuardException(kind, what + ": " + message, cause);
+    }
+}

@@ -1,0 +1,157 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+import static io.reactivelock.fencing.internal.mysql.MySqlArguments.holder;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A factory of the calls on the table {@code fencing_guard}. Its methods send nothing, and throw immediately for
+ * invalid arguments. Pass the errors of a call with a token through {@link MySqlErrors#ofFence}. Immutable.
+ */
+final class MySqlFence {
+    /** The reply of a call that has committed. */
+    static final String COMMITTED = "committed";
+
+    /** Commits the transaction of {@link #begin}, restores the session, and replies with {@link #COMMITTED}. */
+    static final String COMMIT = "CALL fencing_guard_commit()";
+
+    /** Replies with rows of a name and a value, each for {@link #meansCluster}. */
+    static final String CLUSTER_SETTINGS =
+            "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('wsrep_provider', 'group_replication_group_name')";
+
+    /** The reply of {@link #highestToken} on a replica. */
+    static final String READ_ONLY = "read-only";
+
+    /** Has no empty literal, which MariaDB's mode EMPTY_STRING_IS_NULL reads as NULL. */
+    private static final String HIGHEST = "SELECT IF(@@innodb_read_only OR CONCAT(@@read_only) NOT IN ('0', 'OFF'), '"
+            + READ_ONLY + "', COALESCE(MAX(CONCAT(token, '@', LOWER(HEX(holder)))), SPACE(0)))"
+            + " FROM fencing_guard WHERE resource = UNHEX(?)";
+
+    private final int lockSeconds;
+    private final int idleSeconds;
+
+    MySqlFence(FencingGuardOptions options) {
+        this.lockSeconds = MySqlArguments.seconds(options.lockTimeout());
+        this.idleSeconds = MySqlArguments.seconds(options.idleInTransactionTimeout());
+    }
+
+    /** Validates the arguments, and returns the description of an operation for error messages. */
+    static String what(String operation, String resource, FencingToken token) {
+        MySqlArguments.requireResource(resource, token);
+        return operation + " resource '" + excerpt(resource) + "' with token " + token.value();
+    }
+
+    /** Validates the arguments of {@link #begin}, and returns its description. */
+    static String whatOfWrite(String resource, FencingToken token, @Nullable String operation) {
+        if (operation == null) {
+            return what("write to", resource, token);
+        }
+        MySqlArguments.requireName("operation", operation);
+        return what("write of operation '" + excerpt(operation) + "' to", resource, token);
+    }
+
+    /** Returns the call that advances a fence. Send it in auto-commit. It replies with {@link #COMMITTED}. */
+    FenceCall advance(String resource, FencingToken token) {
+        String name = MySqlArguments.resource(resource, token);
+        return new FenceCall(
+                "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
+                "CALL fencing_guard_advance(UNHEX(?), ?, UNHEX(?), ?)",
+                0,
+                List.of(name, token.value(), holder(token), lockSeconds));
+    }
+
+    /**
+     * Returns the call that checks a token in the caller's transaction. It has no rows.
+     *
+     * @param lease the time after which a later holder may end the idle transaction
+     */
+    FenceCall check(String resource, FencingToken token, Duration lease) {
+        return new FenceCall(
+                what("check of", resource, token),
+                "CALL fencing_guard_check(UNHEX(?), ?, UNHEX(?), ?, ?)",
+                0,
+                List.of(MySqlArguments.hex(resource), token.value(), holder(token), lease.toMillis(), lockSeconds));
+    }
+
+    /**
+     * Returns the call that begins a guarded transaction. It replies with 1 if the work must run, or else 0, and with
+     * the address of the session. End the transaction
+     * with {@link #COMMIT}. After any error but a foreign transaction, send {@link MySqlTransaction#ROLLBACK} and
+     * {@link MySqlTransaction#RESET}.
+     *
+     * @param operation the id of an operation that must run once, or null
+     * @param lease the time after which a later holder may end the idle transaction
+     */
+    FenceCall begin(String resource, FencingToken token, @Nullable String operation, Duration lease) {
+        String id = operation == null ? "" : MySqlArguments.hex(operation);
+        return new FenceCall(
+                whatOfWrite(resource, token, operation),
+                "CALL fencing_guard_begin(UNHEX(?), ?, UNHEX(?), ?, ?, ?, UNHEX(?))",
+                0,
+                List.of(
+                        MySqlArguments.hex(resource),
+                        token.value(),
+                        holder(token),
+                        lease.toMillis(),
+                        lockSeconds,
+                        idleSeconds,
+                        id));
+    }
+
+    /**
+     * Returns a {@linkplain MySqlWrite#isPlain plain} write that also checks the token. Send it in auto-commit, and
+     * never to a cluster, because it only locks the fence. The call's parameters go between those of the user.
+     *
+     * <p>The statement does not wait for the fence, and explains nothing. If it writes no row, or its error
+     * {@linkplain MySqlErrors#needsTransaction needs a transaction}, run the user's statement after {@link #begin}.
+     */
+    static FenceCall update(String resource, FencingToken token, MySqlWrite write) {
+        return new FenceCall(
+                what("update of", resource, token),
+                write.fenced(),
+                write.parametersBeforeCondition(),
+                List.of(token.value(), holder(token), MySqlArguments.hex(resource)));
+    }
+
+    /** Tells whether a value of {@link #CLUSTER_SETTINGS} shows that other nodes may write too. */
+    static boolean meansCluster(@Nullable String value) {
+        return value != null && !value.isEmpty() && !value.equalsIgnoreCase("none");
+    }
+
+    /** Returns the call that rejects all tokens up to a value. It replies with {@link #COMMITTED} if a fence exists. */
+    FenceCall fenceOff(String resource, long upTo) {
+        String name = MySqlArguments.name("resource", resource);
+        MySqlArguments.requireToken("upTo", upTo);
+        return new FenceCall(
+                "fenceOff of resource '" + excerpt(resource) + "' up to token " + upTo,
+                "CALL fencing_guard_fence_off(UNHEX(?), ?, ?)",
+                0,
+                List.of(name, upTo, lockSeconds));
+    }
+
+    /**
+     * Returns the call that locks a fence, and replies with a row for {@code OperatorCalls} if the fence exists.
+     *
+     * @param skipsLocked whether a fence that another session has locked counts as missing
+     */
+    static FenceCall lockedToken(String resource, boolean skipsLocked) {
+        return new FenceCall(
+                "check of resource '" + excerpt(resource) + "'",
+                "SELECT CONCAT(token, '@', LOWER(HEX(holder))) FROM fencing_guard WHERE resource = UNHEX(?) "
+                        + (skipsLocked ? "FOR UPDATE SKIP LOCKED" : "LOCK IN SHARE MODE"),
+                0,
+                List.of(MySqlArguments.hex(resource)));
+    }
+
+    /** Returns the call that reads a fence. It replies with {@link #READ_ONLY} or a text for {@code OperatorCalls}. */
+    static FenceCall highestToken(String resource) {
+        String name = MySqlArguments.name("resource", resource);
+        return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", HIGHEST, 0, List.of(name));
+    }
+}

@@ -1,0 +1,225 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.CommitCheck;
+import io.reactivelock.fencing.internal.Fences;
+import io.reactivelock.fencing.internal.KeepAlive;
+import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.Update;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.fencing.postgresql.RowFence;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
+
+/** The guard that sends the calls of {@link MySqlFence}. */
+final class MySqlFences implements Fences {
+    private final Transactions<?> transactions;
+    private final MySqlDialect dialect;
+    private final MySqlErrors errors;
+    private final Leases leases;
+    private final MySqlFence fence;
+    private final MySqlDefinitions definitions;
+    private final MySqlUpdates updates;
+
+    MySqlFences(Transactions<?> transactions, MySqlDialect dialect, Leases leases) {
+        this.transactions = transactions;
+        this.dialect = dialect;
+        this.errors = dialect.errors();
+        this.leases = leases;
+        this.fence = new MySqlFence(transactions.options());
+        this.definitions = new MySqlDefinitions(transactions, errors);
+        this.updates = new MySqlUpdates(transactions, errors);
+    }
+
+    @Override
+    public Mono<Void> createSchema() {
+        return definitions.createSchema();
+    }
+
+    @Override
+    public Mono<Void> verifySchema() {
+        return definitions.verifySchema();
+    }
+
+    @Override
+    public Mono<Void> enforce(String table, String resource) {
+        return definitions.enforce(table, resource);
+    }
+
+    @Override
+    public Mono<Void> lift(String table) {
+        return definitions.lift(table);
+    }
+
+    @Override
+    public Mono<Void> fenceRows(RowFence rows) {
+        return definitions.fenceRows(rows);
+    }
+
+    @Override
+    public Call<Void> advance(String resource, FencingToken token) {
+        FenceCall call = fence.advance(resource, token);
+        return new Call<>(
+                call.what(), transactions.procedures(call.what(), link -> advance(link, resource, token, call)));
+    }
+
+    /** A cancel takes effect after the running statement. */
+    @Override
+    public Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress) {
+        SortedMap<String, FencingToken> sorted = inOrder(tokens);
+        String what = fence.advance(
+                        sorted.firstKey(), sorted.values().iterator().next())
+                .what();
+        return new Call<>(
+                what,
+                Mono.fromSupplier(progress)
+                        .flatMap(advanced -> transactions.procedures(
+                                what,
+                                link -> Flux.fromIterable(sorted.entrySet())
+                                        .takeWhile(one -> !link.isCancelled())
+                                        .concatMap(one -> advance(
+                                                        link,
+                                                        one.getKey(),
+                                                        one.getValue(),
+                                                        fence.advance(one.getKey(), one.getValue()))
+                                                .doOnSuccess(done -> advanced.accept(one.getKey(), one.getValue())))
+                                        .then())));
+    }
+
+    /** Advances on a caller's connection. A lost reply is transient there, because the caller has written nothing. */
+    Mono<Void> advance(Link<?> callers, String resource, FencingToken token) {
+        FenceCall call = fence.advance(resource, token);
+        return callers.row(call)
+                .onErrorMap(e -> errors.ofCaller(call.what(), errors.ofFence(call.what(), resource, token, e)))
+                .then();
+    }
+
+    private Mono<Void> advance(Link<?> link, String resource, FencingToken token, FenceCall call) {
+        return link.row(call)
+                .onErrorMap(e -> errors.own(call.what(), Stage.COMMIT, errors.ofFence(call.what(), resource, token, e)))
+                .then();
+    }
+
+    @Override
+    public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
+        return updates.advance(new MySqlRowFence("advance of", rows, key, token));
+    }
+
+    @Override
+    public Call<Boolean> fenceOff(String resource, long upTo) {
+        FenceCall call = fence.fenceOff(resource, upTo);
+        return new Call<>(
+                call.what(),
+                transactions.procedures(
+                        call.what(),
+                        link -> link.row(call)
+                                .map(reply -> reply.text().equals(MySqlFence.COMMITTED))
+                                .onErrorMap(e -> errors.ofFence(call.what(), e))));
+    }
+
+    /** Fails on a replica as a write does, so that the connection is replaced. (E18) */
+    @Override
+    public Mono<String> highestToken(String resource) {
+        FenceCall call = MySqlFence.highestToken(resource);
+        return transactions.ask(
+                call.what(),
+                link -> link.row(call).map(reply -> {
+                    if (reply.text().equals(MySqlFence.READ_ONLY)) {
+                        link.markUnusable();
+                        throw MySqlErrors.notServing(call.what(), "its fence may be outdated", null);
+                    }
+                    return reply.text();
+                }));
+    }
+
+    @Override
+    public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
+        String what = MySqlFence.what("check of", resource, token);
+        return Mono.deferContextual(context -> callers.send(fence.check(resource, token, lease(context, token))))
+                .onErrorMap(e -> errors.ofCaller(what, errors.ofFence(what, resource, token, e)))
+                .then();
+    }
+
+    @Override
+    public Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens) {
+        if (tokens.size() > PostgresFence.MAX_RESOURCES) {
+            throw new IllegalArgumentException(
+                    "tokens must have at most " + PostgresFence.MAX_RESOURCES + " resources, but had " + tokens.size());
+        }
+        return Flux.fromIterable(inOrder(tokens).entrySet())
+                .concatMap(one -> check(callers, one.getKey(), one.getValue()))
+                .then();
+    }
+
+    /** Only the procedure's own row confirms the commit. */
+    @Override
+    public Transaction.Form write(String resource, FencingToken token, @Nullable String operation) {
+        String what = MySqlFence.whatOfWrite(resource, token, operation);
+        return new Transaction.Form(
+                what,
+                transaction -> transaction
+                        .link()
+                        .row(fence.begin(resource, token, operation, lease(transaction.context(), token)))
+                        .onErrorMap(e -> errors.ofFence(what, resource, token, e))
+                        .map(reply -> MySqlDialect.begun(transaction, reply)),
+                transaction -> dialect.commit(transaction.link(), what));
+    }
+
+    /** Only a separate advance ends the session of a paused holder. (E13) */
+    @Override
+    public Transaction.@Nullable Form advancingWrite(String resource, FencingToken token) {
+        return null;
+    }
+
+    @Override
+    public CommitCheck commitCheck(Link<?> callers, String what) {
+        return new MySqlCommitCheck(callers, this, errors, what);
+    }
+
+    Mono<Boolean> isInCluster(Link<?> link, String what) {
+        return updates.isInCluster(link, what);
+    }
+
+    @Override
+    public void requireWrite(String sql) {
+        updates.parse(sql);
+    }
+
+    @Override
+    public Update update(String resource, FencingToken token, String sql) {
+        return updates.update(resource, token, sql, () -> write(resource, token, null));
+    }
+
+    @Override
+    public Update update(RowFence rows, String key, FencingToken token, String sql) {
+        return updates.update(new MySqlRowFence("update of", rows, key, token), sql);
+    }
+
+    private Duration lease(ContextView context, FencingToken token) {
+        return KeepAlive.of(leases, context, List.of(token), transactions.options())
+                .limit(transactions.options());
+    }
+
+    /** Sorts by name, so that all callers lock the fences in the same order. (E15) */
+    private static SortedMap<String, FencingToken> inOrder(Map<String, FencingToken> tokens) {
+        if (tokens.isEmpty()) {
+            throw new IllegalArgumentException("tokens must not be empty");
+        }
+        tokens.forEach(MySqlArguments::requireResource);
+        return new TreeMap<>(Map.copyOf(tokens));
+    }
+}

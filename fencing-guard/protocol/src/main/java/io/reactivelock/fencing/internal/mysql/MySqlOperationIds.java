@@ -1,0 +1,117 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Operations;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.PostgresFence;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The operation ids in MySQL's {@code fencing_guard_operation}. */
+record MySqlOperationIds(Transactions<?> transactions, MySqlDialect dialect) implements Operations {
+    @Override
+    public Function<String, Operation> of(String consumer, Duration maxWait) {
+        return id -> new Id(dialect, consumer, id, maxWait, MySqlOperations.begin(consumer, id));
+    }
+
+    private record Id(MySqlDialect dialect, String consumer, String id, Duration maxWait, FenceCall insert)
+            implements Operation {
+        @Override
+        public String what() {
+            return insert.what();
+        }
+
+        @Override
+        public Mono<Start> begin(Link<?> link) {
+            return started(link, insert(link));
+        }
+
+        @Override
+        public Mono<Start> open(Transaction<?> transaction, Isolation level) {
+            Link<?> link = transaction.link();
+            return started(link, dialect.open(transaction, what(), level, insert.parameters(), maxWait, insert(link)));
+        }
+
+        private Mono<Boolean> insert(Link<?> link) {
+            return MySqlWaits.pipelined(link, maxWait, link.send(insert))
+                    .thenReturn(true)
+                    .onErrorReturn(dialect.errors()::isDuplicateKey, false);
+        }
+
+        private Mono<Start> started(Link<?> link, Mono<Boolean> isFirst) {
+            MySqlErrors errors = dialect.errors();
+            return isFirst.flatMap(first -> first ? Mono.just(new Start(true, null)) : done(link))
+                    .onErrorMap(e -> errors.own(what(), Stage.OPEN, errors.ofOperation(what(), e)));
+        }
+
+        /** The failed insert has locked the row, so it is there unless a trigger or another index rejected the id. */
+        private Mono<Start> done(Link<?> link) {
+            return link.send(MySqlOperations.result(consumer, id)).map(reply -> {
+                if (reply.rows().isEmpty()) {
+                    throw new FencingGuardException(
+                            Kind.PERMANENT, what() + ": rejected as a duplicate, but the id is not stored", null);
+                }
+                return new Start(false, MySqlOperations.parseResult((String) reply.value(0)));
+            });
+        }
+
+        @Override
+        public Mono<?> store(Link<?> link, String result, int maxResult) {
+            FenceCall call = MySqlOperations.remember(consumer, id, result, maxResult);
+            Optional<FenceCall> truncated = MySqlOperations.truncated(consumer, id, result);
+            return link.send(call)
+                    .onErrorMap(e -> dialect.errors().ofResult(call.what(), e))
+                    .then(truncated.map(link::send).orElseGet(Mono::empty))
+                    .filter(found -> !found.rows().isEmpty())
+                    .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(call.what(), null)))
+                    .onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e));
+        }
+
+        /** A failed statement would not stop the commit, so the commit waits for the reply. */
+        @Override
+        public Mono<?> storeLast(Transaction<?> transaction, String result, int maxResult) {
+            return store(transaction.link(), result, maxResult);
+        }
+
+        @Override
+        public Mono<String> lookUp(Link<?> link) {
+            return link.send(MySqlOperations.lookUp(consumer, id))
+                    .filter(reply -> !reply.rows().isEmpty())
+                    .mapNotNull(reply -> MySqlOperations.parseResult((String) reply.value(0)));
+        }
+    }
+
+    @Override
+    public int defaultMaxResult() {
+        return PostgresFence.MAX_RESULT;
+    }
+
+    @Override
+    public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
+        FenceCall call =
+                consumer == null ? MySqlOperations.forget(age, most) : MySqlOperations.forget(consumer, age, most);
+        return transactions.run(
+                dialect.unfenced(call.what(), Isolation.READ_COMMITTED),
+                transaction -> MySqlUpdates.count(transaction.link(), Sql.of(call))
+                        .onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e)));
+    }
+
+    /**
+     * When a first attempt rolls back, each waiting insert inherits a lock on the gap. They block each other, and the
+     * server ends all but one.
+     */
+    @Override
+    public boolean isOvertaken(Throwable error) {
+        return dialect.errors().isDeadlock(error);
+    }
+}

@@ -1,0 +1,82 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The name of a user's table.
+ *
+ * @param database the unquoted database, or empty for that of the session
+ * @param name the unquoted table
+ */
+record MySqlTable(String database, String name) {
+    private static final String PART = "([\\w$\\u0080-\\uffff]++|`(?:[^`\\x00]|``)++`)";
+    private static final Pattern QUALIFIED = Pattern.compile("(?:" + PART + "\\.)?" + PART);
+
+    /** Parses a name as in SQL: {@code stock}, {@code shop.stock}, or with backticks. */
+    static MySqlTable parse(String table) {
+        MySqlArguments.name("table", table);
+        Matcher parts = QUALIFIED.matcher(table);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException(
+                    "table must be a name such as stock, shop.stock or `my stock`, but was " + excerpt(table));
+        }
+        return new MySqlTable(parts.group(1) == null ? "" : unquoted(parts.group(1)), unquoted(parts.group(2)));
+    }
+
+    /** Quotes the name of a column or another object. */
+    static String quoted(String name) {
+        return '`' + name.replace("`", "``") + '`';
+    }
+
+    private static String unquoted(String part) {
+        return part.startsWith("`") ? part.substring(1, part.length() - 1).replace("``", "`") : part;
+    }
+
+    /** Returns the quoted name for a statement. */
+    String sql() {
+        return beside(name);
+    }
+
+    /** Returns the call that replies with one text for each column, if the table uses InnoDB. */
+    FenceCall columns(String what) {
+        return new FenceCall(
+                what,
+                "SELECT CONVERT(COLUMN_NAME USING utf8mb4) FROM information_schema.COLUMNS WHERE "
+                        + isNamed("TABLE_SCHEMA", "TABLE_NAME")
+                        + " AND EXISTS (SELECT 1 FROM information_schema.TABLES AS t WHERE "
+                        + isNamed("t.TABLE_SCHEMA", "t.TABLE_NAME")
+                        + " AND t.ENGINE = 'InnoDB') ORDER BY ORDINAL_POSITION",
+                0,
+                List.of(database, name, database, name));
+    }
+
+    /** Throws if the reply of {@link #columns} is empty. Other engines would keep the rows of a rejected write. */
+    void requireInnoDb(String what, List<String> columns) {
+        if (columns.isEmpty()) {
+            throw new FencingGuardException(
+                    Kind.PERMANENT, what + ": the table is missing, or does not use InnoDB", null);
+        }
+    }
+
+    /** Returns the quoted name of an object in the table's database. */
+    String beside(String object) {
+        return database.isEmpty() ? quoted(object) : quoted(database) + "." + quoted(object);
+    }
+
+    /** Returns a condition with two parameters: the database and the name. */
+    static String isNamed(String databaseColumn, String nameColumn) {
+        return isDatabase(databaseColumn) + " AND " + nameColumn + " = ?";
+    }
+
+    /** Returns a condition with one parameter: the database, or an empty text for that of the session. */
+    static String isDatabase(String column) {
+        return column + " = COALESCE(NULLIF(?, ''), DATABASE())";
+    }
+}

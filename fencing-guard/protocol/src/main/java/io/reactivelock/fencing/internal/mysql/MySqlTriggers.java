@@ -1,0 +1,198 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import static io.reactivelock.fencing.internal.mysql.MySqlTable.quoted;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The triggers of an enforced table. A write passes if the fence of its row carries the id in the session variable
+ * {@code @fencing_guard_check}, which is new in each transaction. (E17)
+ *
+ * <p>MySQL cannot replace a trigger. A name therefore contains a hash of the definition, and new triggers are created
+ * before old ones are dropped. A replacement with the same definition has a random suffix. Immutable.
+ */
+final class MySqlTriggers {
+    /** Replies with the database of the fences. */
+    static final String DATABASE = "SELECT CONVERT(COALESCE(DATABASE(), '') USING utf8mb4)";
+
+    private static final int MAX_EXPRESSION = 10_000;
+    private static final String PREFIX = "fencing_guard_enforce_";
+
+    /** Replies with the table of each of the guard's triggers that the user may see in the session's database. */
+    static final String TABLES = "SELECT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
+            + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'";
+
+    /** Precedes DDL on triggers. MariaDB's mode ORACLE has another syntax; the modes that it implies stay. */
+    static final String MODE = "SET @@session.sql_mode = REPLACE(@@session.sql_mode, 'ORACLE', 'ANSI_QUOTES')";
+
+    /**
+     * Replies with a row for each of the guard's triggers that another user has defined: the table, the definer, and a
+     * column that an UPDATE may set. The column is null unless the trigger is that for UPDATE.
+     */
+    private static final String OF_OTHERS = "SELECT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4),"
+            + " CONVERT(DEFINER USING utf8mb4), IF(EVENT_MANIPULATION = 'UPDATE',"
+            + " (SELECT CONVERT(MIN(COLUMN_NAME) USING utf8mb4) FROM information_schema.COLUMNS WHERE "
+            + MySqlTable.isDatabase("TABLE_SCHEMA")
+            + " AND TABLE_NAME = EVENT_OBJECT_TABLE AND COALESCE(LENGTH(GENERATION_EXPRESSION), 0) = 0), NULL)"
+            + " FROM information_schema.TRIGGERS WHERE TRIGGER_NAME LIKE '" + PREFIX + "%'"
+            + " AND NOT (HEX(DEFINER) <=> HEX(CURRENT_USER())) AND " + MySqlTable.isDatabase("EVENT_OBJECT_SCHEMA");
+
+    private static final Map<String, List<String>> ROWS_OF_EVENT =
+            Map.of("INSERT", List.of("NEW"), "UPDATE", List.of("OLD", "NEW"), "DELETE", List.of("OLD"));
+
+    private final MySqlTable table;
+    private final Map<String, String> wanted = new LinkedHashMap<>();
+
+    /**
+     * @param database the reply of {@link #DATABASE}
+     * @param columns the reply of {@link MySqlTable#columns}
+     */
+    MySqlTriggers(String what, MySqlTable table, String expression, String database, List<String> columns) {
+        table.requireInnoDb(what, columns);
+        this.table = table;
+        String fences = table.database().isEmpty() ? "fencing_guard" : quoted(database) + ".fencing_guard";
+        List<String> used =
+                columns.stream().filter(column -> mentions(expression, column)).toList();
+        ROWS_OF_EVENT.forEach((event, rows) -> {
+            // AFTER, so that the trigger sees generated values and the changes of other triggers
+            String definition = " AFTER " + event + " ON " + table.sql() + " FOR EACH ROW BEGIN"
+                    + " DECLARE fencing_guard_resource VARBINARY(2048); DECLARE fencing_guard_passed INT DEFAULT 0; "
+                    + rows.stream()
+                            .map(row -> check(expression, row, used, fences))
+                            .collect(joining()) + "END";
+            wanted.put(PREFIX + UUID.nameUUIDFromBytes(definition.getBytes(UTF_8)), definition);
+        });
+    }
+
+    /** Validates an expression, and returns a statement that evaluates it. The server does not check a trigger. */
+    static String probe(MySqlTable table, String expression) {
+        if (Objects.requireNonNull(expression, "expression").isBlank() || expression.length() > MAX_EXPRESSION) {
+            throw new IllegalArgumentException("expression must have 1 to " + MAX_EXPRESSION
+                    + " characters and not be blank, but had " + expression.length());
+        }
+        return "SELECT " + asText(expression) + " FROM " + table.sql() + " LIMIT 0";
+    }
+
+    /** Returns the call that replies with the name of each of the guard's triggers on a table. */
+    static FenceCall existing(String what, MySqlTable table) {
+        return new FenceCall(
+                what,
+                "SELECT CONVERT(TRIGGER_NAME USING utf8mb4) FROM information_schema.TRIGGERS WHERE "
+                        + MySqlTable.isNamed("EVENT_OBJECT_SCHEMA", "EVENT_OBJECT_TABLE") + " AND TRIGGER_NAME LIKE '"
+                        + PREFIX + "%'",
+                0,
+                List.of(table.database(), table.name()));
+    }
+
+    /** Returns the call that replies with the triggers of other users, in the session's database. */
+    static FenceCall ofOthers(String what) {
+        return new FenceCall(what, OF_OTHERS, 0, List.of("", ""));
+    }
+
+    /** Returns the call that replies with the triggers of other users on a table. */
+    static FenceCall ofOthers(String what, MySqlTable table) {
+        return new FenceCall(
+                what,
+                OF_OTHERS + " AND EVENT_OBJECT_TABLE = ?",
+                0,
+                List.of(table.database(), table.database(), table.name()));
+    }
+
+    /** Returns an UPDATE that changes no value, and fires the table's trigger for up to that number of rows. */
+    static String touch(MySqlTable table, String column, int rows) {
+        return "UPDATE " + table.sql() + " SET " + quoted(column) + " = " + quoted(column) + " LIMIT " + rows;
+    }
+
+    /**
+     * Returns a statement that always fails: for a missing right, or else for an unknown column. A user without the
+     * right sees no triggers, and would take an enforced table for lifted.
+     */
+    static String probeRight(MySqlTable table) {
+        return "CREATE TRIGGER " + table.beside("fencing_guard_probe") + " BEFORE INSERT ON " + table.sql()
+                + " FOR EACH ROW SET NEW.fencing_guard_no_such_column = 1";
+    }
+
+    /** Returns the statements that drop the existing triggers. */
+    static List<String> drop(MySqlTable table, List<String> existing) {
+        return existing.stream()
+                .map(name -> "DROP TRIGGER " + table.beside(name))
+                .toList();
+    }
+
+    /** Returns the statements that turn the existing triggers into the wanted ones. */
+    List<String> install(List<String> existing) {
+        Stream<String> creations = wanted.entrySet().stream()
+                .filter(trigger -> !isAmong(existing, trigger.getKey()))
+                .map(trigger -> "CREATE TRIGGER " + table.beside(trigger.getKey()) + trigger.getValue());
+        List<String> outdated = existing.stream()
+                .filter(name -> wanted.keySet().stream().noneMatch(name::startsWith))
+                .toList();
+        return Stream.concat(creations, drop(table, outdated).stream()).toList();
+    }
+
+    /**
+     * Returns the statements that replace all existing triggers with those of this user. Each session drops only
+     * triggers that are older than its own, so concurrent replacements never leave the table without any.
+     */
+    List<String> replace(List<String> existing) {
+        // a name has at most 64 characters
+        String suffix = UUID.randomUUID().toString().substring(0, 6);
+        Stream<String> creations = wanted.entrySet().stream()
+                .map(trigger -> "CREATE TRIGGER " + table.beside(trigger.getKey() + suffix) + trigger.getValue());
+        return Stream.concat(creations, drop(table, existing).stream()).toList();
+    }
+
+    private static boolean isAmong(List<String> existing, String name) {
+        return existing.stream().anyMatch(each -> each.startsWith(name));
+    }
+
+    /** Throws unless the table has the wanted triggers. */
+    void verify(String what, List<String> existing) {
+        if (!wanted.keySet().stream().allMatch(name -> isAmong(existing, name))) {
+            throw new FencingGuardException(
+                    Kind.PERMANENT,
+                    what + ": another session has dropped the triggers, or a renamed table still has their names;"
+                            + " enforce or lift that table first",
+                    null);
+        }
+    }
+
+    /** A derived table gives the row's values their column names, so the expression stays unchanged. */
+    private String check(String expression, String row, List<String> columns, String fences) {
+        return "IF @fencing_guard_check IS NOT NULL THEN SELECT " + asText(expression)
+                + " INTO fencing_guard_resource FROM (SELECT 1 AS fencing_guard_row"
+                + columns.stream()
+                        .map(column -> ", " + row + "." + quoted(column) + " AS " + quoted(column))
+                        .collect(joining())
+                + ") AS " + quoted(table.name()) + "; SELECT COUNT(*) INTO fencing_guard_passed FROM " + fences
+                + " WHERE resource = fencing_guard_resource AND check_id = @fencing_guard_check"
+                + " AND check_session = CONNECTION_ID(); END IF;"
+                + " IF fencing_guard_passed = 0 THEN SIGNAL SQLSTATE 'FG005' SET MYSQL_ERRNO = " + MySqlErrors.UNGUARDED
+                + ", MESSAGE_TEXT = 'the table is enforced, and this transaction did not pass the guard for the row';"
+                + " END IF; ";
+    }
+
+    private static String asText(String expression) {
+        return "CONVERT((" + expression + "\n) USING utf8mb4)";
+    }
+
+    /** The trigger names only these columns, so that the others can be dropped. */
+    private static boolean mentions(String expression, String column) {
+        return Pattern.compile(
+                        "(?<!\\w)" + Pattern.quote(column.replace("`", "``")) + "(?!\\w)",
+                        Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE)
+                .matcher(expression)
+                .find();
+    }
+}

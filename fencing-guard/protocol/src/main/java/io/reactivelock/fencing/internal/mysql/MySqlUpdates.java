@@ -1,0 +1,117 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.Update;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import java.io.EOFException;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import java.util.function.Supplier;
+import reactor.core.publisher.Mono;
+
+/** The single-statement writes of the guard for MySQL, and the advance of a row fence. */
+final class MySqlUpdates {
+    private final Transactions<?> transactions;
+    private final MySqlErrors errors;
+    private final MySqlWrites writes = new MySqlWrites();
+
+    /** Kept for each connection, because a new one can lead to another server. */
+    private final Map<Object, Boolean> inCluster = Collections.synchronizedMap(new WeakHashMap<>());
+
+    MySqlUpdates(Transactions<?> transactions, MySqlErrors errors) {
+        this.transactions = transactions;
+        this.errors = errors;
+    }
+
+    /** Fails without a count, because an empty reply confirms nothing. */
+    static Mono<Long> count(Link<?> link, Sql statement) {
+        return link.send(statement)
+                .flatMap(reply -> reply.count() < 0
+                        ? Mono.error(new EOFException("the reply has no row count"))
+                        : Mono.just(reply.count()));
+    }
+
+    MySqlWrite parse(String sql) {
+        return writes.parse(sql);
+    }
+
+    /**
+     * Tries one statement that includes the check. If that cannot be done or writes nothing, a guarded transaction
+     * waits for the fence, and either rejects the token or runs the user's statement.
+     */
+    Update update(String resource, FencingToken token, String sql, Supplier<Transaction.Form> guarded) {
+        MySqlWrite write = parse(sql);
+        FenceCall call = write.isPlain() ? MySqlFence.update(resource, token, write) : null;
+        String what = call == null ? MySqlFence.what("update of", resource, token) : call.what();
+        return new Update(what, call == null ? Update.UNCOUNTED : write.parameters(), false, values -> {
+            Mono<Long> inTransaction = Mono.defer(() -> transactions.run(
+                    guarded.get(),
+                    transaction -> count(transaction.link(), new Sql(write.sql(), values.list(), true))
+                            .onErrorMap(e -> errors.ofUser(what, Stage.OPEN, e))));
+            if (call == null || !values.isRepeatable()) {
+                return inTransaction;
+            }
+            return transactions
+                    .ofUser(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
+                    .onErrorReturn(errors::needsTransaction, 0L)
+                    .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
+        });
+    }
+
+    Update update(MySqlRowFence rows, String sql) {
+        MySqlWrite write = parse(sql);
+        FenceCall call = rows.update(write);
+        return new Update(
+                call.what(),
+                write.parameters(),
+                false,
+                values -> transactions.ofUser(
+                        call.what(),
+                        link -> count(link, Sql.of(call, values.list()))
+                                .flatMap(written -> written > 0
+                                        ? Mono.just(written)
+                                        : verify(link, rows, false).thenReturn(0L))));
+    }
+
+    Mono<Void> advance(MySqlRowFence rows) {
+        return transactions.run(
+                transactions.dialect().unfenced(rows.what(), Isolation.READ_COMMITTED),
+                transaction -> transaction
+                        .link()
+                        .send(rows.advance())
+                        .onErrorMap(e -> errors.own(rows.what(), Stage.OPEN, e))
+                        .then(verify(transaction.link(), rows, true)));
+    }
+
+    private Mono<Void> verify(Link<?> link, MySqlRowFence rows, boolean needsRows) {
+        return link.row(rows.state())
+                .onErrorMap(e -> errors.own(rows.what(), Stage.OPEN, e))
+                .doOnNext(state -> rows.verify(state.text(), needsRows))
+                .then();
+    }
+
+    /** Sends the single statement, or writes no row on a cluster. */
+    private Mono<Long> unlessInCluster(Link<?> link, String what, Sql statement) {
+        return isInCluster(link, what).flatMap(cluster -> cluster ? Mono.just(0L) : count(link, statement));
+    }
+
+    Mono<Boolean> isInCluster(Link<?> link, String what) {
+        Object session = link.session().identity();
+        Boolean known = inCluster.get(session);
+        return known != null
+                ? Mono.just(known)
+                : link.send(MySqlFence.CLUSTER_SETTINGS)
+                        .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
+                        .map(settings -> settings.rows().stream()
+                                .anyMatch(row -> MySqlFence.meansCluster(Objects.toString(row.get(1), ""))))
+                        .doOnNext(found -> inCluster.put(session, found));
+    }
+}

@@ -1,0 +1,214 @@
+package io.reactivelock.fencing.internal.postgresql;
+
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.Dialect;
+import io.reactivelock.fencing.internal.Fences;
+import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Operations;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.SqlPool;
+import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.StatementText;
+import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.OwnTransaction;
+import io.reactivelock.sql.internal.ForeignTransactionException;
+import io.reactivelock.sql.internal.StandbyWarning;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The errors and the transactions of PostgreSQL. */
+public final class PostgresDialect implements Dialect {
+    /** The warning for a BEGIN inside an open transaction, where it has no effect. */
+    private static final String ALREADY_OPEN = "25001";
+
+    /** The first statement of a transaction has the transaction's own time, if it is sent as plain text. */
+    private static final String IS_NEW_TRANSACTION =
+            "pg_catalog.now() OPERATOR(pg_catalog.=) pg_catalog.statement_timestamp()";
+
+    private final SqlPool<?> pool;
+    private final FenceErrors errors;
+    private final String begin;
+
+    public PostgresDialect(SqlPool<?> pool, FencingGuardOptions options) {
+        this.pool = pool;
+        this.errors = new FenceErrors(pool::state);
+        this.begin = OwnTransaction.begin(options);
+    }
+
+    /** Sends a text that starts with BEGIN. A driver's own method would hide the warning, or wait for the reply. */
+    private static Mono<Reply> begin(Link<?> link, String sql) {
+        return link.send(sql).flatMap(reply -> {
+            for (Reply.Notice notice : reply.notices()) {
+                if (ALREADY_OPEN.equals(notice.state())) {
+                    return Mono.error(link.foreignTransaction());
+                }
+            }
+            return Mono.just(reply);
+        });
+    }
+
+    /**
+     * Begins a transaction with a call that replies with one row. One text costs both sides less than BEGIN and a
+     * prepared call. In a foreign transaction the call does not run, because its error would hide the warning.
+     */
+    static Mono<Reply> begin(Link<?> link, FenceCall call) {
+        if (link.session().defersBegin()) {
+            return Link.pipeline(begin(link, "BEGIN"), link.row(call));
+        }
+        return link.withRow(begin(link, "BEGIN; " + PostgresText.of(call) + " WHERE " + IS_NEW_TRANSACTION));
+    }
+
+    /** Fails if a synchronous standby did not confirm a commit. (E10) */
+    static Mono<Reply> confirmed(String what, Mono<Reply> commit) {
+        return commit.doOnNext(reply -> {
+            for (Reply.Notice notice : reply.notices()) {
+                if (StandbyWarning.matches(notice.state(), notice.routine())) {
+                    throw FenceErrors.unconfirmed(what, notice.message());
+                }
+            }
+        });
+    }
+
+    /** Returns a form whose commit is a text that fails if the transaction was aborted or replaced. */
+    Transaction.Form form(String what, Function<Transaction<?>, Mono<Boolean>> open, String commit) {
+        return new Transaction.Form(
+                what,
+                open,
+                transaction -> confirmed(what, transaction.sendCommit(commit))
+                        .onErrorMap(e -> errors.ofUser(what, Stage.COMMIT, e)));
+    }
+
+    @Nullable
+    String state(Throwable error) {
+        return pool.state(error);
+    }
+
+    FenceErrors errors() {
+        return errors;
+    }
+
+    @Override
+    public Throwable ofConnecting(String what, Throwable error) {
+        return errors.ofConnecting(what, error);
+    }
+
+    @Override
+    public Throwable own(String what, Stage stage, Throwable error) {
+        return errors.own(what, stage, error);
+    }
+
+    @Override
+    public Throwable ofUser(String what, Stage stage, Throwable error) {
+        return errors.ofUser(what, stage, error);
+    }
+
+    @Override
+    public boolean endsConnection(Throwable error) {
+        return errors.isLost(error);
+    }
+
+    @Override
+    public boolean isLost(Throwable error) {
+        return errors.isLost(error);
+    }
+
+    @Override
+    public <T> Mono<T> inAutoCommit(Link<?> link, String what, Supplier<Mono<T>> call) {
+        return link.session().state() == SqlSession.State.OPEN ? Mono.error(link.foreignTransaction()) : call.get();
+    }
+
+    /** A commit waits only for a standby. An interrupt would show its rows before they are safe. (E10) */
+    @Override
+    public Mono<Void> interrupt(Link<?> link, boolean isLast) {
+        return link.isCommitting() ? Mono.empty() : link.session().interrupt();
+    }
+
+    /** The server only warns, see {@link #begin}. */
+    @Override
+    public boolean isForeignTransaction(Throwable error) {
+        return false;
+    }
+
+    /** The statements follow the question at once. Inside a foreign transaction, they end with its connection. */
+    @Override
+    public <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements) {
+        Mono<Reply> isClean = link.row(Sql.of("SELECT " + IS_NEW_TRANSACTION))
+                .onErrorMap(e -> "25P02".equals(pool.state(e)) ? link.foreignTransaction() : e)
+                .flatMap(reply -> reply.isTrue() ? Mono.just(reply) : Mono.error(link.foreignTransaction()))
+                // any other error reaches the statements too, or leaves their own outcome true
+                .onErrorComplete(e -> !(e instanceof ForeignTransactionException));
+        return Link.pipeline(isClean, statements);
+    }
+
+    @Override
+    public Transaction.Form unfenced(String what, Isolation level) {
+        String sql = level == Isolation.READ_COMMITTED
+                ? begin
+                : begin.replace(Isolation.READ_COMMITTED.clause(), level.clause());
+        return form(
+                what,
+                transaction -> begin(transaction.link(), transaction.wasLent() ? "ROLLBACK; " + sql : sql)
+                        .thenReturn(true),
+                OwnTransaction.commit());
+    }
+
+    @Override
+    public Mono<Isolation> isolation(Link<?> link) {
+        return link.row(Sql.of("SHOW default_transaction_isolation")).map(reply -> Isolation.parse(reply.text()));
+    }
+
+    @Override
+    public boolean endsTransaction(String sql) {
+        return StatementText.endsTransaction(sql);
+    }
+
+    @Override
+    public StatementKind kindOf(String sql) {
+        return PostgresStatements.kindOf(sql);
+    }
+
+    @Override
+    public Mono<Void> rollBack(Link<?> link) {
+        return link.session().state() == SqlSession.State.AUTO_COMMIT
+                ? Mono.empty()
+                : link.send("ROLLBACK").then();
+    }
+
+    /** The work may have made only its own transaction read-only, so the session has the last word. */
+    @Override
+    public <T> Mono<T> failed(Link<?> link, Throwable error) {
+        if (!errors.isReadOnly(error)) {
+            return Transaction.fail(error);
+        }
+        return link.row(Sql.of("SHOW transaction_read_only"))
+                .map(reply -> reply.text().equals("off"))
+                .onErrorReturn(false)
+                .flatMap(isWritable -> {
+                    if (isWritable) {
+                        return Mono.error(error);
+                    }
+                    link.markUnusable();
+                    return Mono.error(FenceErrors.ofDiscarded(error));
+                });
+    }
+
+    @Override
+    public Fences fences(Transactions<?> transactions, Leases leases) {
+        return new PostgresFences(transactions, this, leases);
+    }
+
+    @Override
+    public Operations operations(Transactions<?> transactions) {
+        return new PostgresOperations(transactions, this);
+    }
+}

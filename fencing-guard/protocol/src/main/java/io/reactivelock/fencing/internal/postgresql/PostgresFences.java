@@ -1,0 +1,268 @@
+package io.reactivelock.fencing.internal.postgresql;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.CommitCheck;
+import io.reactivelock.fencing.internal.Fences;
+import io.reactivelock.fencing.internal.KeepAlive;
+import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.Update;
+import io.reactivelock.fencing.postgresql.BulkAdvance;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.HolderSilence;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
+import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.fencing.postgresql.RowFence;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.publisher.Mono;
+
+/** The guard that sends the calls of {@link PostgresFence}. */
+final class PostgresFences implements Fences {
+    private final Transactions<?> transactions;
+    private final PostgresDialect dialect;
+    private final FenceErrors errors;
+    private final Leases leases;
+    private final PostgresFence fence;
+
+    PostgresFences(Transactions<?> transactions, PostgresDialect dialect, Leases leases) {
+        this.transactions = transactions;
+        this.dialect = dialect;
+        this.errors = dialect.errors();
+        this.leases = leases;
+        this.fence = PostgresFence.create(transactions.options());
+    }
+
+    @Override
+    public Mono<Void> createSchema() {
+        return committed(fence.createSchema()).then();
+    }
+
+    @Override
+    public Mono<Void> verifySchema() {
+        return ask(fence.verifySchema()).then();
+    }
+
+    @Override
+    public Mono<Void> enforce(String table, String resource) {
+        return committed(fence.enforce(table, resource)).then();
+    }
+
+    @Override
+    public Mono<Void> lift(String table) {
+        return committed(fence.lift(table)).then();
+    }
+
+    @Override
+    public Mono<Void> fenceRows(RowFence rows) {
+        return committed(fence.fenceRows(rows)).then();
+    }
+
+    @Override
+    public Call<Void> advance(String resource, FencingToken token) {
+        FenceCall call = fence.advance(resource, token);
+        return new Call<>(
+                call.what(),
+                transactions.committed(
+                        call.what(), link -> ofFence(call, commit(link, call)).then()));
+    }
+
+    /** A cancel takes effect after the running statement. */
+    @Override
+    public Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress) {
+        BulkAdvance all = fence.advance(tokens);
+        String what = all.call().what();
+        return new Call<>(
+                what,
+                Mono.fromSupplier(progress)
+                        .flatMap(advanced -> transactions.committed(
+                                what,
+                                link -> Mono.just(all)
+                                        .expand(next -> advance(link, next, advanced))
+                                        .then())));
+    }
+
+    private Mono<BulkAdvance> advance(Link<?> link, BulkAdvance next, BiConsumer<String, FencingToken> advanced) {
+        if (next.isDone() || link.isCancelled()) {
+            return Mono.empty();
+        }
+        FenceCall call = next.call();
+        return ofFence(call, commit(link, call)).map(reply -> {
+            next.advanced(reply.number()).forEach(one -> advanced.accept(one.getKey(), one.getValue()));
+            return next.answered(reply.number());
+        });
+    }
+
+    @Override
+    public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
+        return committed(fence.advance(rows, key, token)).then();
+    }
+
+    /** After a lock timeout, a second statement finds the blocking session. */
+    @Override
+    public Call<Boolean> fenceOff(String resource, long upTo) {
+        FenceCall call = OperatorCalls.fenceOff(resource, upTo, transactions.options());
+        Mono<String> blocker = ask(OperatorCalls.blocker(resource)).onErrorReturn("");
+        return new Call<>(
+                call.what(),
+                committed(call)
+                        .map(reply -> reply.count() > 0)
+                        .onErrorResume(
+                                errors::isLockTimeout,
+                                timeout -> blocker.flatMap(
+                                        session -> Mono.error(OperatorCalls.blocked(call, session, timeout)))));
+    }
+
+    @Override
+    public Mono<String> highestToken(String resource) {
+        return ask(OperatorCalls.highestToken(resource));
+    }
+
+    @Override
+    public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
+        return check(callers, fence.check(resource, token), List.of(token), Sql::of);
+    }
+
+    @Override
+    public Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens) {
+        return check(callers, tokens, Sql::of);
+    }
+
+    Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens, Function<FenceCall, Sql> form) {
+        return check(callers, fence.check(tokens), List.copyOf(tokens.values()), form);
+    }
+
+    /** If the driver does not know the state, a statement goes ahead that fails outside a transaction. */
+    private Mono<Void> check(
+            Link<?> callers, FenceCall call, List<FencingToken> tokens, Function<FenceCall, Sql> form) {
+        return Mono.deferContextual(context -> {
+                    KeepAlive holder = KeepAlive.of(leases, context, tokens, transactions.options());
+                    Mono<Reply> check = ofFence(call, callers.send(form.apply(holder.limited(call))));
+                    Mono<Reply> inTransaction = switch (callers.session().state()) {
+                        case OPEN -> check;
+                        case UNKNOWN -> Link.pipeline(callers.send(PostgresFence.stillOpen()), check);
+                        case AUTO_COMMIT -> Mono.error(FenceErrors.autoCommit(call.what()));
+                    };
+                    return inTransaction.doOnSuccess(passed -> keepAlive(holder, callers));
+                })
+                .onErrorMap(e -> errors.own(call.what(), Stage.OPEN, e))
+                .then();
+    }
+
+    /** BEGIN and the check take one round trip. */
+    @Override
+    public Transaction.Form write(String resource, FencingToken token, @Nullable String operation) {
+        FenceCall call = operation == null ? fence.check(resource, token) : fence.checkOnce(resource, token, operation);
+        return dialect.form(
+                operation == null ? fence.write(resource, token) : call.what(),
+                transaction -> begin(transaction, call, token).map(reply -> operation == null || reply.isTrue()),
+                PostgresFence.commit());
+    }
+
+    /** A new fence and a snapshot above READ COMMITTED need a committed advance, and one more round trip. (E2) */
+    @Override
+    public Transaction.Form advancingWrite(String resource, FencingToken token) {
+        FenceCall enter = fence.tryEnter(resource, token);
+        Function<Transaction<?>, Mono<Reply>> apart = transaction -> {
+            Mono<Reply> advance = transaction.link().send("ROLLBACK; " + advanceAsText(Map.of(resource, token)));
+            return Link.pipeline(ofFence(enter, advance), begin(transaction, fence.check(resource, token), token));
+        };
+        return dialect.form(
+                fence.write(resource, token),
+                transaction -> begin(transaction, enter, token)
+                        .flatMap(reply -> reply.isTrue()
+                                ? Mono.just(true)
+                                : apart.apply(transaction).thenReturn(true)),
+                PostgresFence.commit());
+    }
+
+    private Mono<Reply> begin(Transaction<?> transaction, FenceCall check, FencingToken token) {
+        KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), transactions.options());
+        transaction.keepAliveDuringWork(() -> keepAlive(holder, transaction.link()));
+        return ofFence(check, PostgresDialect.begin(transaction.link(), holder.limited(check)));
+    }
+
+    /** Sends keep-alives while the server reports a checked transaction. */
+    private static Disposable keepAlive(KeepAlive holder, Link<?> link) {
+        return holder.start(link.session(), HolderSilence.SIGN, Reply::isTrue);
+    }
+
+    @Override
+    public CommitCheck commitCheck(Link<?> callers, String what) {
+        return new PostgresCommitCheck(callers, this, dialect, what);
+    }
+
+    @Override
+    public void requireWrite(String sql) {
+        fence.requireWrite(sql);
+    }
+
+    @Override
+    public Update update(String resource, FencingToken token, String sql) {
+        return update(fence.update(resource, token, sql), () -> fence.confirm(resource, token));
+    }
+
+    @Override
+    public Update update(RowFence rows, String key, FencingToken token, String sql) {
+        return update(fence.update(rows, key, token, sql), () -> fence.confirm(rows, key, token));
+    }
+
+    /** With a count of 0, the server may not have evaluated the fence, so a second statement confirms the token. */
+    private Update update(FenceCall call, Supplier<FenceCall> confirm) {
+        return new Update(
+                call.what(),
+                call.first(),
+                true,
+                values -> transactions.ofUser(
+                        call.what(),
+                        link -> PostgresDialect.confirmed(call.what(), link.send(Sql.of(call, values.list())))
+                                .flatMap(reply -> {
+                                    if (!reply.rows().isEmpty()) {
+                                        return Mono.just(reply.number());
+                                    }
+                                    return reply.count() > 0
+                                            ? Mono.just(reply.count())
+                                            : commit(link, confirm.get()).thenReturn(0L);
+                                })));
+    }
+
+    private Mono<String> ask(FenceCall call) {
+        return transactions.ask(call.what(), link -> link.row(call).map(Reply::text));
+    }
+
+    FenceCall checkCommit(CommitCheck.Claim claim) {
+        return fence.checkCommit(claim.resource(), claim.token(), claim.holder() != null);
+    }
+
+    /** Returns a whole transaction that advances the fences, as a text that other statements can follow at once. */
+    String advanceAsText(Map<String, FencingToken> tokens) {
+        StringBuilder text = new StringBuilder("BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; ");
+        tokens.forEach((resource, token) ->
+                text.append(PostgresText.of(fence.advance(resource, token))).append("; "));
+        return text + "COMMIT";
+    }
+
+    private Mono<Reply> committed(FenceCall call) {
+        return transactions.committed(call.what(), link -> commit(link, call));
+    }
+
+    private static Mono<Reply> commit(Link<?> link, FenceCall call) {
+        return PostgresDialect.confirmed(call.what(), link.send(call));
+    }
+
+    /** Explains the lock timeout of a statement that waits only for a fence. */
+    private Mono<Reply> ofFence(FenceCall call, Mono<Reply> statement) {
+        return statement.onErrorMap(e -> errors.ofFence(call.what(), e));
+    }
+}

@@ -1,0 +1,111 @@
+package io.reactivelock.fencing.internal.postgresql;
+
+import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Operations;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.OperationCalls;
+import io.reactivelock.fencing.postgresql.OperationLimits;
+import io.reactivelock.fencing.postgresql.PostgresFence;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/** The operation ids in PostgreSQL's {@code fencing_guard_operation}. */
+record PostgresOperations(Transactions<?> transactions, PostgresDialect dialect) implements Operations {
+    /** Keeps a pipelined statement from committing by itself, if the transaction has not begun or has ended. */
+    private static final String IF_OPEN =
+            " WHERE pg_catalog.current_setting('fencing_guard.own', true) OPERATOR(pg_catalog.=) 'open'";
+
+    /** An UPDATE would read the table, so that unrelated operations would conflict at SERIALIZABLE. */
+    private static final String STORE = "INSERT INTO fencing_guard_operation (resource, operation, result)"
+            + " SELECT $1, fencing_guard_operation_name($2), $3" + IF_OPEN
+            + " ON CONFLICT (resource, operation) DO UPDATE SET result = EXCLUDED.result";
+
+    private static final String LOOK_UP = "SELECT result FROM fencing_guard_operation"
+            + " WHERE resource OPERATOR(pg_catalog.=) $1::pg_catalog.text"
+            + " AND operation OPERATOR(pg_catalog.=) fencing_guard_operation_name($2::pg_catalog.text)"
+            + " AND result IS NOT NULL";
+
+    /** The first call of a JVM blocks while it reads the guard's SQL from the class path. */
+    @Override
+    public Function<String, Operation> of(String consumer, Duration maxWait) {
+        PostgresFence fence = PostgresFence.create(transactions.options().lockTimeout(maxWait));
+        return id -> new Id(dialect, consumer, id, fence.once(consumer, id));
+    }
+
+    private record Id(PostgresDialect dialect, String consumer, String id, FenceCall once) implements Operation {
+        @Override
+        public String what() {
+            return once.what();
+        }
+
+        @Override
+        public Mono<Start> begin(Link<?> link) {
+            return started(link.row(once));
+        }
+
+        @Override
+        public Mono<Start> open(Transaction<?> transaction, Isolation level) {
+            return started(Link.pipeline(
+                    dialect.unfenced(what(), level).open().apply(transaction),
+                    transaction.link().row(new Sql(once.sql() + IF_OPEN, once.parameters(), false))));
+        }
+
+        private Mono<Start> started(Mono<Reply> call) {
+            FenceErrors errors = dialect.errors();
+            return call.map(reply -> new Start(reply.isTrue(), (String) reply.value(1)))
+                    .onErrorMap(e -> errors.own(what(), Stage.OPEN, errors.ofOperation(what(), e)));
+        }
+
+        @Override
+        public Mono<?> store(Link<?> link, String result, int maxResult) {
+            FenceCall call = OperationCalls.remember(consumer, id, result, maxResult);
+            return link.send(call).onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e));
+        }
+
+        @Override
+        public Mono<?> storeLast(Transaction<?> transaction, String result, int maxResult) {
+            OperationLimits.requireResult(result, maxResult);
+            transaction.sendWithCommit(
+                    Sql.of(PostgresText.of(new FenceCall(what(), STORE, 0, List.of(consumer, id, result)))));
+            return Mono.empty();
+        }
+
+        @Override
+        public Mono<String> lookUp(Link<?> link) {
+            return link.send(new Sql(LOOK_UP, List.of(consumer, id), false))
+                    .filter(reply -> !reply.rows().isEmpty())
+                    .map(Reply::text);
+        }
+    }
+
+    @Override
+    public int defaultMaxResult() {
+        return PostgresFence.MAX_RESULT;
+    }
+
+    @Override
+    public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
+        FenceCall call =
+                consumer == null ? PostgresFence.forget(age, most) : OperationCalls.forget(consumer, age, most);
+        return transactions.committed(
+                call.what(),
+                link -> PostgresDialect.confirmed(call.what(), link.row(call)).map(Reply::number));
+    }
+
+    /** Above READ COMMITTED, the snapshot of a waiting attempt lacks the id that it has waited for. */
+    @Override
+    public boolean isOvertaken(Throwable error) {
+        Throwable cause = error.getCause();
+        return cause != null && "40001".equals(dialect.state(cause));
+    }
+}

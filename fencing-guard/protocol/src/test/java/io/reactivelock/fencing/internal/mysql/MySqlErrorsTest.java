@@ -1,0 +1,51 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The guard classifies error numbers with the table of the lock backend. */
+class MySqlErrorsTest {
+    private final MySqlErrors errors =
+            new MySqlErrors(error -> error instanceof Numbered known ? known.number : MySqlErrors.NONE);
+
+    @ParameterizedTest
+    @CsvSource({
+        "1015, TRANSIENT, false",
+        "1412, TRANSIENT, false",
+        "1615, TRANSIENT, false",
+        "3032, TRANSIENT, true",
+        "4031, TRANSIENT, true",
+        "9001, UNKNOWN, true",
+        "1142, PERMANENT, false"
+    })
+    void classifiesAFailedCommit(int number, Kind kind, boolean endsConnection) { // E9
+        Throwable error = new Numbered(number);
+
+        assertThat(((FencingGuardException) errors.own("advance", Stage.COMMIT, error)).kind())
+                .isEqualTo(kind);
+        assertThat(errors.endsConnection(error)).isEqualTo(endsConnection);
+    }
+
+    @Test
+    void aWrongPasswordInsideADriversErrorIsPermanent() { // E9
+        Throwable wrapped = new IllegalStateException("cannot connect", new Numbered(1045));
+
+        assertThat(((FencingGuardException) errors.ofConnecting("advance", wrapped)).kind())
+                .isEqualTo(Kind.PERMANENT);
+    }
+
+    private static final class Numbered extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+        final int number;
+
+        Numbered(int number) {
+            this.number = number;
+        }
+    }
+}
