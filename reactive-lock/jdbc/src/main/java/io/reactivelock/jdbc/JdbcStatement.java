@@ -20,13 +20,13 @@ final class JdbcStatement implements Statement {
     private static final Map<Class<?>, String> ELEMENTS =
             Map.of(String[].class, "text", UUID[].class, "uuid", Long[].class, "int8");
 
-    private final JdbcSession session;
+    private final BridgedJdbcConnection session;
     private final Database database;
     private final String sql;
     private final List<Object> parameters = new ArrayList<>();
     private boolean returnsKeys;
 
-    JdbcStatement(JdbcSession session, Database database, String sql) {
+    JdbcStatement(BridgedJdbcConnection session, Database database, String sql) {
         this.session = session;
         this.database = database;
         this.sql = sql;

@@ -26,26 +26,26 @@ final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory>
     private static final Duration LOGIN = Duration.ofSeconds(10);
 
     private final Direct direct;
-    private final Pool<JdbcSession> pool;
+    private final Pool<BridgedJdbcConnection> pool;
 
     /** A pool of the application lends one session, for good: it may have no other when a holder releases. */
     SessionPool(Source source, Database database, Duration replyTimeout) {
-        this.direct = new Direct(JdbcSession.open(source, database, replyTimeout), database);
+        this.direct = new Direct(BridgedJdbcConnection.open(source, database, replyTimeout), database);
         this.pool = PoolBuilder.from(limited(direct.create(), replyTimeout))
                 .sizeBetween(0, source.mayBePooled() ? 1 : SIZE)
                 .idleResourceReuseMruOrder()
                 .evictionPredicate((session, use) ->
                         session.isClosed() || (!source.mayBePooled() && use.idleTime() > IDLE.toMillis()))
-                .destroyHandler(JdbcSession::close)
+                .destroyHandler(BridgedJdbcConnection::close)
                 .buildPool();
     }
 
     /** Frees the place of a login that hangs, as at a server that accepts the connection and stays silent. */
-    private static Mono<JdbcSession> limited(Mono<JdbcSession> open, Duration replyTimeout) {
+    private static Mono<BridgedJdbcConnection> limited(Mono<BridgedJdbcConnection> open, Duration replyTimeout) {
         return Mono.defer(() -> {
-            Mono<JdbcSession> attempt = open.cache();
+            Mono<BridgedJdbcConnection> attempt = open.cache();
             return attempt.timeout(replyTimeout.plus(LOGIN))
-                    .doOnError(e -> attempt.flatMap(JdbcSession::close)
+                    .doOnError(e -> attempt.flatMap(BridgedJdbcConnection::close)
                             .onErrorComplete()
                             .subscribe());
         });
@@ -73,16 +73,16 @@ final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory>
         return pool.disposeLater();
     }
 
-    private record Direct(Mono<JdbcSession> create, Database database) implements ConnectionFactory {
+    private record Direct(Mono<BridgedJdbcConnection> create, Database database) implements ConnectionFactory {
         @Override
         public ConnectionFactoryMetadata getMetadata() {
             return database::name;
         }
     }
 
-    private record Lent(PooledRef<JdbcSession> loan) implements AutoCommitConnection, Wrapped<JdbcSession> {
+    private record Lent(PooledRef<BridgedJdbcConnection> loan) implements AutoCommitConnection, Wrapped<BridgedJdbcConnection> {
         @Override
-        public JdbcSession unwrap() {
+        public BridgedJdbcConnection unwrap() {
             return loan.poolable();
         }
 

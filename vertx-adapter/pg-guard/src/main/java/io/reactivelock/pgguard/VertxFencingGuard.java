@@ -7,7 +7,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.SqlGuard;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.pgguard.internal.ClientInternals;
@@ -65,7 +65,7 @@ public final class VertxFencingGuard {
 
     private VertxFencingGuard(Pool pool, FencingGuardOptions options, boolean isMySql) {
         this.options = Objects.requireNonNull(options, "options");
-        this.guard = new SqlGuard<>(pool, new Transactions<>(new ClientPool(pool, isMySql), options), leases);
+        this.guard = new SqlGuard<>(pool, new CallRunner<>(new ClientPool(pool, isMySql), options), leases);
     }
 
     /**

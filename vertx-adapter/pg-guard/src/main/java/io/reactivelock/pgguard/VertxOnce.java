@@ -4,7 +4,7 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.SqlOnce;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
@@ -86,7 +86,7 @@ public final class VertxOnce {
     }
 
     private static VertxOnce create(Pool pool, String consumer, FencingGuardOptions options, boolean isMySql) {
-        return new VertxOnce(new SqlOnce<>(new Transactions<>(new ClientPool(pool, isMySql), options), consumer, true));
+        return new VertxOnce(new SqlOnce<>(new CallRunner<>(new ClientPool(pool, isMySql), options), consumer, true));
     }
 
     /**

@@ -6,10 +6,10 @@ import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.FencedLeases;
-import io.reactivelock.fencing.internal.LeasedTransaction;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.SqlGuard;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ final class Database {
         this.product = product;
         this.pool = pool;
         fenced.use();
-        this.guard = new SqlGuard<>(pool.source(), new Transactions<>(pool, pool.options(), fenced), Leases.IN_CONTEXT);
+        this.guard = new SqlGuard<>(pool.source(), new CallRunner<>(pool, pool.options(), fenced), Leases.IN_CONTEXT);
     }
 
     Product product() {
@@ -50,7 +50,7 @@ final class Database {
     }
 
     /** The thread is the scope that a transaction shares with those inside it, as for REQUIRES_NEW. */
-    LeasedTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases) {
+    ApplicationTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases) {
         for (BoundLease bound : leases) {
             guard.fenced(bound.lease().name(), bound.lease().token());
         }

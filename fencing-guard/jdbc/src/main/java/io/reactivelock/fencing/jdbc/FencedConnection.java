@@ -37,7 +37,7 @@ final class FencedConnection extends ConnectionHandle {
     private static final Pattern CALL_ESCAPE = Pattern.compile("^\\s*+\\{\\s*+(?:\\?\\s*+=)?");
     private static final UserStatement UNSEEN = new UserStatement(StatementKind.QUERY, "");
 
-    private final Databases databases;
+    private final LazyDatabase lazyDatabase;
     private final Lock turn = new ReentrantLock();
 
     // Guarded by turn
@@ -50,18 +50,18 @@ final class FencedConnection extends ConnectionHandle {
     /** The application's mode of auto-commit, while the driver's may differ. */
     private @Nullable Boolean autoCommit;
 
-    FencedConnection(Connection real, Databases databases) {
+    FencedConnection(Connection real, LazyDatabase lazyDatabase) {
         super(real);
-        this.databases = databases;
-        this.lastLeases = ThreadLeases.fencedBy(databases.source());
+        this.lazyDatabase = lazyDatabase;
+        this.lastLeases = ThreadLeases.fencedBy(lazyDatabase.source());
     }
 
-    boolean isOf(Databases other) {
-        return databases == other;
+    boolean isOf(LazyDatabase other) {
+        return lazyDatabase == other;
     }
 
     private List<BoundLease> leases() {
-        List<BoundLease> own = ThreadLeases.fencedBy(databases.source());
+        List<BoundLease> own = ThreadLeases.fencedBy(lazyDatabase.source());
         if (!own.isEmpty()) {
             lastLeases = own;
             lastHolder = Thread.currentThread();
@@ -112,7 +112,7 @@ final class FencedConnection extends ConnectionHandle {
     }
 
     private UserStatement statement(List<String> sql) throws SQLException {
-        SqlGuard<JdbcSession> guard = databases.of(real).guard();
+        SqlGuard<JdbcSession> guard = lazyDatabase.of(real).guard();
         return sql.stream()
                 .map(text -> guard.statement(CALL_ESCAPE.matcher(text).replaceFirst("")))
                 .reduce(UserStatement::and)
@@ -142,7 +142,7 @@ final class FencedConnection extends ConnectionHandle {
         }
         // a request that goes on after its lock, on another thread, may still load its entities
         if (kind == StatementKind.READ
-                && ThreadLeases.fencedBy(databases.source()).isEmpty()
+                && ThreadLeases.fencedBy(lazyDatabase.source()).isEmpty()
                 && leases.stream().noneMatch(BoundLease::isHeld)) {
             return unfenced(call);
         }
@@ -152,7 +152,7 @@ final class FencedConnection extends ConnectionHandle {
         }
         boolean isAlone = isAutoCommit();
         autoCommit = isAlone;
-        FencedTransaction next = new FencedTransaction(databases.of(real), real, leases, isReadOnly);
+        FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, isReadOnly);
         if (isAlone && (kind == StatementKind.READ || kind == StatementKind.OUTSIDE)) {
             next.standAlone(kind == StatementKind.OUTSIDE);
             settle();
@@ -262,7 +262,7 @@ final class FencedConnection extends ConnectionHandle {
 
     /** On MySQL, a change of the mode is a round trip, which a fenced transaction does not need. */
     private void settleUnlessCostly() throws SQLException {
-        if (!real.isClosed() && databases.of(real).product() == Product.POSTGRESQL) {
+        if (!real.isClosed() && lazyDatabase.of(real).product() == Product.POSTGRESQL) {
             settle();
         }
     }

@@ -6,7 +6,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.internal.LeasedTransaction;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * A {@link LeasedTransaction} on an application's connection, for a thread that waits for each step. It can leave the
+ * A {@link ApplicationTransaction} on an application's connection, for a thread that waits for each step. It can leave the
  * driver in either mode of auto-commit, but never with a transaction after its end.
  */
 final class FencedTransaction {
@@ -31,7 +31,7 @@ final class FencedTransaction {
     private final Connection real;
     private final boolean isReadOnly;
     private final JdbcSession session;
-    private final LeasedTransaction<JdbcSession> protocol;
+    private final ApplicationTransaction<JdbcSession> protocol;
 
     /** On MySQL, the protocol's own statements begin and commit, so the driver's would only add round trips. */
     private final boolean usesDriver;

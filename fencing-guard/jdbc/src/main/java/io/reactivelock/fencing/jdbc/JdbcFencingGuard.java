@@ -37,12 +37,12 @@ import reactor.core.publisher.Sinks;
  * thread-safe, and needs no closing. Create one for each pool.
  */
 public final class JdbcFencingGuard implements FencingGuard {
-    private final Databases databases;
+    private final LazyDatabase lazyDatabase;
     private final FencingGuardOptions options;
 
     private JdbcFencingGuard(DataSource pool, FencingGuardOptions options) {
         this.options = Objects.requireNonNull(options, "options");
-        this.databases = new Databases(Objects.requireNonNull(pool, "pool"), options);
+        this.lazyDatabase = new LazyDatabase(Objects.requireNonNull(pool, "pool"), options);
     }
 
     /**
@@ -105,7 +105,7 @@ public final class JdbcFencingGuard implements FencingGuard {
      * @return the data source for the application; {@code unwrap} reaches the pool
      */
     public DataSource dataSource() {
-        return new FencedDataSource(databases.source(), this);
+        return new FencedDataSource(lazyDatabase.source(), this);
     }
 
     /**
@@ -115,9 +115,9 @@ public final class JdbcFencingGuard implements FencingGuard {
      * @return the fenced connection, or the same one if this guard has fenced it already
      */
     public Connection fenced(Connection connection) {
-        return ConnectionHandle.behind(connection) instanceof FencedConnection own && own.isOf(databases)
+        return ConnectionHandle.behind(connection) instanceof FencedConnection own && own.isOf(lazyDatabase)
                 ? connection
-                : new FencedConnection(connection, databases).proxy();
+                : new FencedConnection(connection, lazyDatabase).proxy();
     }
 
     /** Creates or upgrades the guard's tables and routines. Idempotent, and safe in several processes at once. */
@@ -152,7 +152,7 @@ public final class JdbcFencingGuard implements FencingGuard {
 
     private void await(String method, Function<Database, Mono<Void>> call) {
         BlockingCalls.requireBlockingThread(method);
-        BlockingCalls.awaitUninterruptibly(databases.find().flatMap(call));
+        BlockingCalls.awaitUninterruptibly(lazyDatabase.find().flatMap(call));
     }
 
     /**
@@ -198,7 +198,7 @@ public final class JdbcFencingGuard implements FencingGuard {
         List<BoundLease> leases = ThreadLeases.fencedBy(fence());
         Sinks.One<Connection> lent = Sinks.one();
         Sinks.Empty<Void> done = Sinks.empty();
-        Mono<Void> outcome = databases
+        Mono<Void> outcome = lazyDatabase
                 .call(database -> (database.hasAdvanced(resource, token)
                                 ? Mono.empty()
                                 : advance(database, resource, token, leases))
@@ -237,12 +237,12 @@ public final class JdbcFencingGuard implements FencingGuard {
 
     @Override
     public Mono<Void> advance(String resource, FencingToken token) {
-        return databases.call(database -> advance(database, resource, token, List.of()));
+        return lazyDatabase.call(database -> advance(database, resource, token, List.of()));
     }
 
     @Override
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
-        return databases.call(database -> {
+        return lazyDatabase.call(database -> {
             Mono<Void> advance = database.guard().advance(tokens);
             return database.advancing(Map.copyOf(tokens), List.of(), advance);
         });
@@ -250,18 +250,18 @@ public final class JdbcFencingGuard implements FencingGuard {
 
     @Override
     public Mono<Boolean> fenceOff(String resource, long upTo) {
-        return databases.call(database -> database.guard().fenceOff(resource, upTo));
+        return lazyDatabase.call(database -> database.guard().fenceOff(resource, upTo));
     }
 
     @Override
     public Mono<FencingToken> highestToken(String resource) {
-        return databases.call(database -> database.guard().highestToken(resource));
+        return lazyDatabase.call(database -> database.guard().highestToken(resource));
     }
 
     /** Returns the pool, because all its users see the same tables. */
     @Override
     public Object fence() {
-        return databases.source();
+        return lazyDatabase.source();
     }
 
     @Override
@@ -269,7 +269,7 @@ public final class JdbcFencingGuard implements FencingGuard {
         return options;
     }
 
-    Databases databases() {
-        return databases;
+    LazyDatabase lazyDatabase() {
+        return lazyDatabase;
     }
 }

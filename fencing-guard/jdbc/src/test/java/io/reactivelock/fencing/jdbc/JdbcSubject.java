@@ -11,7 +11,7 @@ import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.SqlOnce;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.postgresql.RowFence;
@@ -58,7 +58,7 @@ final class JdbcSubject implements GuardSubject {
         this.hikari = hikari;
         this.guard = JdbcFencingGuard.create((DataSource) watched(DataSource.class, hikari), options);
         Database known =
-                guard.databases().of(database instanceof MySqlGuardDatabase ? Product.MYSQL : Product.POSTGRESQL);
+                guard.lazyDatabase().of(database instanceof MySqlGuardDatabase ? Product.MYSQL : Product.POSTGRESQL);
         this.pool = known.pool();
         this.protocol = known.guard();
     }
@@ -184,7 +184,7 @@ final class JdbcSubject implements GuardSubject {
 
     @Override
     public OnceSubject once(String consumer) {
-        return new Once(new SqlOnce<>(new Transactions<>(pool, guard.options()), consumer, false));
+        return new Once(new SqlOnce<>(new CallRunner<>(pool, guard.options()), consumer, false));
     }
 
     @Override

@@ -37,7 +37,7 @@ public interface Dialect {
     <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements);
 
     /** Returns the form of a transaction without a fence. After the start of the work, its begin rolls back first. */
-    Transaction.Form unfenced(String what, Isolation level);
+    GuardTransaction.Form unfenced(String what, Isolation level);
 
     /** Asks for the session's default level. */
     Mono<Isolation> isolation(Link<?> link);
@@ -55,7 +55,7 @@ public interface Dialect {
     <T> Mono<T> failed(Link<?> link, Throwable error);
 
     /** The first call of a JVM blocks while it reads its SQL from the class path. */
-    Fences fences(Transactions<?> transactions, Leases leases);
+    Fences fences(CallRunner<?> runner, Leases leases);
 
-    Operations operations(Transactions<?> transactions);
+    Operations operations(CallRunner<?> runner);
 }

@@ -148,11 +148,11 @@ public final class FencedLeases<C> {
         }
 
         public ReplyTimeouts timeouts() {
-            return guard().transactions().timeouts();
+            return guard().runner().timeouts();
         }
 
         FencingGuardOptions options() {
-            return guard().transactions().options();
+            return guard().runner().options();
         }
 
         /** Tells whether one of the leases was released or lost. */
@@ -165,8 +165,8 @@ public final class FencedLeases<C> {
         }
 
         /** Returns the next transaction on a connection. */
-        public LeasedTransaction<C> on(C connection, @Nullable Object scope) {
-            return new LeasedTransaction<>(this, connection, scope);
+        public ApplicationTransaction<C> on(C connection, @Nullable Object scope) {
+            return new ApplicationTransaction<>(this, connection, scope);
         }
     }
 }

@@ -44,10 +44,10 @@ public interface Fences {
     Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens);
 
     /** Returns the form of a guarded transaction, which records the operation unless it is null. */
-    Transaction.Form write(String resource, FencingToken token, @Nullable String operation);
+    GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation);
 
     /** Returns the form of a guarded transaction that also advances the fence, or null if a separate advance is due. */
-    Transaction.@Nullable Form advancingWrite(String resource, FencingToken token);
+    GuardTransaction.@Nullable Form advancingWrite(String resource, FencingToken token);
 
     /** Returns the statements for one transaction of the application. */
     CommitCheck commitCheck(Link<?> callers, String what);

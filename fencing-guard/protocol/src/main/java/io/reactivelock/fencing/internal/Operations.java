@@ -28,13 +28,13 @@ public interface Operations {
         Mono<Start> begin(Link<?> link);
 
         /** Begins a transaction without a fence, and does the job of {@link #begin} in the same round trip. */
-        Mono<Start> open(Transaction<?> transaction, Isolation level);
+        Mono<Start> open(GuardTransaction<?> transaction, Isolation level);
 
         /** Stores the result, or fails. */
         Mono<?> store(Link<?> link, String result, int maxResult);
 
         /** Stores the result of a transaction at any level, with its commit if that saves a round trip. */
-        Mono<?> storeLast(Transaction<?> transaction, String result, int maxResult);
+        Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult);
 
         /** Emits the committed result, if there is one. It waits for no attempt, and needs no transaction. */
         Mono<String> lookUp(Link<?> link);

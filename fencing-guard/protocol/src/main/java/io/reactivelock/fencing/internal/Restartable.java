@@ -6,12 +6,12 @@ import reactor.core.publisher.Mono;
 
 /** The transaction of an operation, for work that learns its isolation level only after its start. */
 public final class Restartable {
-    private final Transaction<?> transaction;
+    private final GuardTransaction<?> transaction;
     private final Operations.Operation id;
     private final Dialect dialect;
     private volatile @Nullable Throwable failure;
 
-    Restartable(Transaction<?> transaction, Operations.Operation id, Dialect dialect) {
+    Restartable(GuardTransaction<?> transaction, Operations.Operation id, Dialect dialect) {
         this.transaction = transaction;
         this.id = id;
         this.dialect = dialect;

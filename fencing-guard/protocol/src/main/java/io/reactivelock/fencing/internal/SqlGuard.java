@@ -25,7 +25,7 @@ import reactor.util.context.ContextView;
  */
 public final class SqlGuard<C> {
     private final Object database;
-    private final Transactions<C> transactions;
+    private final CallRunner<C> runner;
     private final Fences fences;
     private final GuardObservation observation;
 
@@ -34,11 +34,11 @@ public final class SqlGuard<C> {
      *
      * @param database the application's pool, which identifies the fences
      */
-    public SqlGuard(Object database, Transactions<C> transactions, Leases leases) {
+    public SqlGuard(Object database, CallRunner<C> runner, Leases leases) {
         this.database = database;
-        this.transactions = transactions;
-        this.fences = transactions.dialect().fences(transactions, leases);
-        this.observation = GuardObservation.of(transactions.options());
+        this.runner = runner;
+        this.fences = runner.dialect().fences(runner, leases);
+        this.observation = GuardObservation.of(runner.options());
     }
 
     public Mono<Void> createSchema() {
@@ -51,7 +51,7 @@ public final class SqlGuard<C> {
 
     public Mono<Void> enforce(String table, String resource) {
         return observed(fences.enforce(table, resource))
-                .doOnSuccess(done -> transactions.fenced().forgetEnforcedTables());
+                .doOnSuccess(done -> runner.fenced().forgetEnforcedTables());
     }
 
     public Mono<Void> lift(String table) {
@@ -65,7 +65,7 @@ public final class SqlGuard<C> {
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
         Mono<Void> advance = advanced(outside(resource, call.what(), call.result()), resource, token);
-        return transactions.fenced().isUsed() ? advance.doOnSuccess(done -> fenced(resource, token)) : advance;
+        return runner.fenced().isUsed() ? advance.doOnSuccess(done -> fenced(resource, token)) : advance;
     }
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
@@ -110,7 +110,7 @@ public final class SqlGuard<C> {
             GrantRetry grant, FencingToken token, Function<? super C, ? extends Publisher<? extends T>> work) {
         String resource = grant.request().name();
         // the application's own writes under this lease commit by themselves, so they need a committed advance
-        Transaction.Form form = transactions.fenced().isUsed() ? null : fences.advancingWrite(resource, token);
+        GuardTransaction.Form form = runner.fenced().isUsed() ? null : fences.advancingWrite(resource, token);
         if (form == null) {
             return advance(resource, token).onErrorMap(grant::advanceFailed).then(write(resource, token, null, work));
         }
@@ -126,12 +126,12 @@ public final class SqlGuard<C> {
     }
 
     private <T> Mono<T> write(
-            Transaction.Form form,
+            GuardTransaction.Form form,
             String resource,
             FencingToken token,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         Function<C, Publisher<T>> marked = new NestedWriteCheck(database, resource).mark(work);
-        return outside(resource, form.what(), transactions.run(form, transaction -> {
+        return outside(resource, form.what(), runner.run(form, transaction -> {
             transaction.holds(token);
             return transaction.lend(marked);
         }));
@@ -153,16 +153,16 @@ public final class SqlGuard<C> {
 
     /** Records that the fence has a lease's token, so that the application's own writes under that lease are checked. */
     public void fenced(String resource, FencingToken token) {
-        transactions.fenced().advanced(this, resource, token);
+        runner.fenced().advanced(this, resource, token);
     }
 
     /** Reads the text of an application's statement. */
     public UserStatement statement(String sql) {
-        return new UserStatement(transactions.dialect().kindOf(sql), sql);
+        return new UserStatement(runner.dialect().kindOf(sql), sql);
     }
 
-    Transactions<C> transactions() {
-        return transactions;
+    CallRunner<C> runner() {
+        return runner;
     }
 
     Fences fences() {
@@ -175,7 +175,7 @@ public final class SqlGuard<C> {
     }
 
     private Link<C> callers(C connection) {
-        return transactions.ofCaller(Objects.requireNonNull(connection, "connection"));
+        return runner.ofCaller(Objects.requireNonNull(connection, "connection"));
     }
 
     private <T> Mono<T> outside(String resource, String what, Mono<T> call) {

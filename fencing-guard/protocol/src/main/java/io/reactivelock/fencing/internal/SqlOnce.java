@@ -24,7 +24,7 @@ public final class SqlOnce<C> {
 
     private static final String WITHOUT_ID = "work without an operation id";
 
-    private final Transactions<C> transactions;
+    private final CallRunner<C> runner;
     private final Operations operations;
     private final String consumer;
     private final boolean explainsLoss;
@@ -36,18 +36,18 @@ public final class SqlOnce<C> {
      *
      * @param explainsLoss whether work that fails on a lost connection reports a transient error instead of its own
      */
-    public SqlOnce(Transactions<C> transactions, String consumer, boolean explainsLoss) {
-        this.transactions = transactions;
-        this.operations = transactions.dialect().operations(transactions);
+    public SqlOnce(CallRunner<C> runner, String consumer, boolean explainsLoss) {
+        this.runner = runner;
+        this.operations = runner.dialect().operations(runner);
         this.consumer = consumer;
         this.explainsLoss = explainsLoss;
-        this.ids = operations.of(consumer, transactions.options().lockTimeout());
+        this.ids = operations.of(consumer, runner.options().lockTimeout());
         this.maxResult = operations.defaultMaxResult();
         Operations.Operation unused = ids.apply("any"); // validates the consumer name
     }
 
     private SqlOnce(SqlOnce<C> other, Function<String, Operations.Operation> ids, int maxResult) {
-        this.transactions = other.transactions;
+        this.runner = other.runner;
         this.operations = other.operations;
         this.consumer = other.consumer;
         this.explainsLoss = other.explainsLoss;
@@ -56,7 +56,7 @@ public final class SqlOnce<C> {
     }
 
     public SqlOnce<C> maxWait(Duration value) {
-        OperationLimits.requireMaxWait(value, transactions.options().replyTimeout());
+        OperationLimits.requireMaxWait(value, runner.options().replyTimeout());
         return new SqlOnce<>(this, operations.of(consumer, value), maxResult);
     }
 
@@ -77,10 +77,10 @@ public final class SqlOnce<C> {
     public <T> Mono<T> run(C callers, String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return transactions
+        return runner
                 .inCallers(callers, id.what(), id::begin)
                 .onErrorStop() // G11
-                .flatMap(start -> start.isFirst() ? Transaction.firstValue(callers, work) : Mono.empty());
+                .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(callers, work) : Mono.empty());
     }
 
     public Mono<String> remember(String operation, Function<? super C, ? extends Publisher<String>> work) {
@@ -98,19 +98,19 @@ public final class SqlOnce<C> {
     public Mono<String> remember(C callers, String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return transactions
+        return runner
                 .inCallers(callers, id.what(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst()
-                        ? Transaction.<C, String>firstValue(callers, work)
-                                .flatMap(result -> store(transactions.join(callers, id.what()), id, result))
+                        ? GuardTransaction.<C, String>firstValue(callers, work)
+                                .flatMap(result -> store(runner.join(callers, id.what()), id, result))
                         : Mono.justOrEmpty(start.result()));
     }
 
     /** Runs the work in the same kind of transaction, without an id. */
     public <T> Mono<T> runWithoutId(Function<? super C, ? extends Publisher<? extends T>> work) {
-        return transactions.run(
-                transactions.dialect().unfenced(WITHOUT_ID, Isolation.READ_COMMITTED),
+        return runner.run(
+                runner.dialect().unfenced(WITHOUT_ID, Isolation.READ_COMMITTED),
                 transaction -> lend(transaction, work));
     }
 
@@ -129,10 +129,10 @@ public final class SqlOnce<C> {
     }
 
     private Mono<String> serve(
-            Transaction<C> transaction,
+            GuardTransaction<C> transaction,
             Operations.Operation id,
             BiFunction<? super C, Restartable, Mono<String>> handler) {
-        Restartable restartable = new Restartable(transaction, id, transactions.dialect());
+        Restartable restartable = new Restartable(transaction, id, runner.dialect());
         transaction.refuseEndings();
         return this.<String>lend(transaction, connection -> handler.apply(connection, restartable))
                 .single()
@@ -142,7 +142,7 @@ public final class SqlOnce<C> {
 
     /** Runs a handler in the same kind of transaction as {@link #serve}, without an id. */
     public <T> Mono<T> serveWithoutId(Function<? super C, ? extends Publisher<? extends T>> handler) {
-        return transactions.run(transactions.dialect().unfenced(WITHOUT_ID, Isolation.SESSION), transaction -> {
+        return runner.run(runner.dialect().unfenced(WITHOUT_ID, Isolation.SESSION), transaction -> {
             transaction.refuseEndings();
             return lend(transaction, handler);
         });
@@ -151,7 +151,7 @@ public final class SqlOnce<C> {
     /** Emits the result of a done operation, without a wait for a running one. */
     public Mono<String> lookUp(String operation) {
         Operations.Operation id = ids.apply(operation);
-        return transactions.ask(id.what(), id::lookUp);
+        return runner.ask(id.what(), id::lookUp);
     }
 
     public Mono<Long> forget(Duration age) {
@@ -167,7 +167,7 @@ public final class SqlOnce<C> {
                 .reduce(0L, Long::sum);
     }
 
-    private <T> Mono<T> lend(Transaction<C> transaction, Function<? super C, ? extends Publisher<? extends T>> work) {
+    private <T> Mono<T> lend(GuardTransaction<C> transaction, Function<? super C, ? extends Publisher<? extends T>> work) {
         if (explainsLoss) {
             transaction.explainLoss();
         }
@@ -182,16 +182,16 @@ public final class SqlOnce<C> {
     private <T> Mono<T> inOwn(
             Operations.Operation id,
             Isolation level,
-            BiFunction<Transaction<C>, Operations.Start, Mono<T>> work,
+            BiFunction<GuardTransaction<C>, Operations.Start, Mono<T>> work,
             int repeats) {
         return Mono.defer(() -> {
             AtomicReference<Operations.@Nullable Start> start = new AtomicReference<>();
-            Transaction.Form form = new Transaction.Form(
+            GuardTransaction.Form form = new GuardTransaction.Form(
                     id.what(),
                     transaction ->
                             id.open(transaction, level).doOnNext(start::set).thenReturn(true),
-                    transactions.dialect().unfenced(id.what(), level).commit());
-            return transactions
+                    runner.dialect().unfenced(id.what(), level).commit());
+            return runner
                     .run(form, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
                     .onErrorResume(
                             e -> start.get() == null && repeats > 0 && operations.isOvertaken(e),

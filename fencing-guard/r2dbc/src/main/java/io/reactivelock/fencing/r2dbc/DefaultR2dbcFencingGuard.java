@@ -35,7 +35,7 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     DefaultR2dbcFencingGuard(ConnectionFactory factory, FencingGuardOptions options) {
         this.factory = factory;
         this.options = options;
-        this.guard = new SqlGuard<>(factory, R2dbcPool.transactions(factory, options), Leases.IN_CONTEXT);
+        this.guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), Leases.IN_CONTEXT);
     }
 
     @Override

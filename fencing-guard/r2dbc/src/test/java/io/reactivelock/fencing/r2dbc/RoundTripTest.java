@@ -28,7 +28,7 @@ class RoundTripTest extends RoundTripContract<Database> {
         TcpProxy proxy = proxy();
         ConnectionPool one = Database.pool(database.sessions(proxy.host(), proxy.port(), Map.of()), 1);
         SqlOnce<Connection> requests =
-                new SqlOnce<>(R2dbcPool.transactions(one, FencingGuardOptions.defaults()), resource, false);
+                new SqlOnce<>(R2dbcPool.runner(one, FencingGuardOptions.defaults()), resource, false);
 
         for (int limit : List.of(3, 4)) {
             Supplier<Mono<?>> request = () -> requests.serve(

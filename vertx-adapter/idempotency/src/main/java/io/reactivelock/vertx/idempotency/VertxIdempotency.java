@@ -1,7 +1,7 @@
 package io.reactivelock.vertx.idempotency;
 
 import io.reactivelock.fencing.internal.SqlOnce;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Problem;
@@ -46,7 +46,7 @@ public final class VertxIdempotency implements AutoCloseable {
     private VertxIdempotency(Vertx vertx, ClientPool pool, IdempotencyOptions options) {
         this.options = Objects.requireNonNull(options, "options");
         SqlOnce<SqlConnection> ids = new SqlOnce<>(
-                        new Transactions<>(pool, Storage.guardOptions(options)), options.consumer(), true)
+                        new CallRunner<>(pool, Storage.guardOptions(options)), options.consumer(), true)
                 .maxWait(options.maxWait())
                 .maxResult(Storage.maxResult(options));
         this.once = ids;

@@ -9,7 +9,7 @@ import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.SqlGuard;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.mutiny.internal.Caller;
@@ -47,7 +47,7 @@ public final class MutinyFencingGuard {
         this.pool = pool;
         this.options = Objects.requireNonNull(options, "options");
         ClientPool driver = new ClientPool(pool, ClientInternals.isMySql(pool));
-        this.guard = new SqlGuard<>(pool, new Transactions<>(driver, options), Leases.IN_CONTEXT);
+        this.guard = new SqlGuard<>(pool, new CallRunner<>(driver, options), Leases.IN_CONTEXT);
     }
 
     /**

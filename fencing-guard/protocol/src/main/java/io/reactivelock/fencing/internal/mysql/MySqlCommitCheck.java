@@ -4,7 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.CommitCheck;
-import io.reactivelock.fencing.internal.LeasedTransaction;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
@@ -58,7 +58,7 @@ final class MySqlCommitCheck implements CommitCheck {
 
     @Override
     public FenceCall highestToken(String resource) {
-        return MySqlFence.highestToken(resource);
+        return MySqlFenceSql.highestToken(resource);
     }
 
     @Override
@@ -115,12 +115,12 @@ final class MySqlCommitCheck implements CommitCheck {
     /** A skipped row is locked by the holder's other session, if that session is still alive. */
     private Mono<Void> compare(Claim claim) {
         SqlSession<?> holder = claim.holder();
-        return link.send(MySqlFence.lockedToken(claim.resource(), holder != null))
+        return link.send(MySqlFenceSql.lockedToken(claim.resource(), holder != null))
                 .flatMap(reply -> {
                     if (holder != null && reply.rows().isEmpty()) {
                         return link.limit(holder.send(Sql.of("DO 0")));
                     }
-                    LeasedTransaction.requireHighest(claim, reply.rows().isEmpty() ? "" : reply.text());
+                    ApplicationTransaction.requireHighest(claim, reply.rows().isEmpty() ? "" : reply.text());
                     return Mono.empty();
                 })
                 .onErrorMap(e -> errors.ofCaller(what, errors.ofFence(what, e)))
@@ -140,7 +140,7 @@ final class MySqlCommitCheck implements CommitCheck {
     /** A driver skips its own rollback if the last reply reported no transaction. */
     @Override
     public Mono<Void> rollBack(Mono<Void> ofDriver) {
-        return (isOpened ? send(MySqlTransaction.ROLLBACK) : Mono.empty())
+        return (isOpened ? send(MySqlTransactionSql.ROLLBACK) : Mono.empty())
                 .then(reset())
                 .then(skipsDriver ? Mono.empty() : ofDriver);
     }

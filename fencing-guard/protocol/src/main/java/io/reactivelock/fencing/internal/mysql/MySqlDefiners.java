@@ -86,7 +86,7 @@ final class MySqlDefiners {
                 .then(link.send(MySqlTriggers.touch(table, column, 0)))
                 .then(fire)
                 .onErrorReturn(errors::isRejection, State.UNKNOWN)
-                .delayUntil(state -> link.send(MySqlTransaction.ROLLBACK).then(link.send(RESTORE)));
+                .delayUntil(state -> link.send(MySqlTransactionSql.ROLLBACK).then(link.send(RESTORE)));
     }
 
     private static Flux<Trigger> triggers(Link<?> link, FenceCall call) {

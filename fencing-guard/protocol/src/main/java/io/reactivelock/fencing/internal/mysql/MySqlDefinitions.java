@@ -5,7 +5,7 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.mysql.internal.MySqlSchema;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -17,20 +17,20 @@ import reactor.core.publisher.Mono;
 
 /** The DDL of the guard for MySQL: its schema, the triggers of enforced tables, and the columns of row fences. */
 final class MySqlDefinitions {
-    private final Transactions<?> transactions;
+    private final CallRunner<?> runner;
     private final MySqlErrors errors;
     private final MySqlDefiners definers;
     private final MySqlSchema schema = MySqlSchema.load();
 
-    MySqlDefinitions(Transactions<?> transactions, MySqlErrors errors) {
-        this.transactions = transactions;
+    MySqlDefinitions(CallRunner<?> runner, MySqlErrors errors) {
+        this.runner = runner;
         this.errors = errors;
         this.definers = new MySqlDefiners(errors);
     }
 
     Mono<Void> createSchema() {
         String what = "createSchema";
-        return transactions.committed(
+        return runner.committed(
                 what,
                 link -> objects(link, what)
                         .flatMap(existing -> create(link, existing))
@@ -52,7 +52,7 @@ final class MySqlDefinitions {
 
     Mono<Void> verifySchema() {
         String what = "verifySchema";
-        return transactions.ask(what, link -> verify(link, what).then(definers.verify(link, what)));
+        return runner.ask(what, link -> verify(link, what).then(definers.verify(link, what)));
     }
 
     Mono<Void> enforce(String name, String expression) {
@@ -112,9 +112,9 @@ final class MySqlDefinitions {
 
     /** Runs DDL on a user's table. It waits for the table up to the lock timeout. */
     private Mono<Void> alter(String what, Function<Link<?>, Mono<Void>> statements) {
-        return transactions.committed(what, link -> {
+        return runner.committed(what, link -> {
             link.markUnusable(); // the timeout and the mode stay in the session
-            return link.send(MySqlTransaction.limitTableWaits(transactions.options()))
+            return link.send(MySqlTransactionSql.limitTableWaits(runner.options()))
                     .then(link.send(MySqlTriggers.MODE))
                     .then(statements.apply(link));
         });

@@ -14,8 +14,8 @@ import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.Transaction;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.sql.internal.MySqlAddress;
 import io.reactivelock.sql.internal.MySqlSessions;
@@ -55,7 +55,7 @@ public final class MySqlDialect implements Dialect {
     }
 
     /** Reads the reply to a begin, and returns whether the work must run. */
-    static boolean begun(Transaction<?> transaction, Reply reply) {
+    static boolean begun(GuardTransaction<?> transaction, Reply reply) {
         transaction.link().pin(reply.text().substring(2));
         return reply.text().startsWith("1");
     }
@@ -170,8 +170,8 @@ public final class MySqlDialect implements Dialect {
     }
 
     @Override
-    public Transaction.Form unfenced(String what, Isolation level) {
-        return new Transaction.Form(
+    public GuardTransaction.Form unfenced(String what, Isolation level) {
+        return new GuardTransaction.Form(
                 what,
                 transaction -> open(transaction, what, level, NO_ID, Duration.ZERO, Mono.just(true)),
                 transaction -> hasProcedures ? commit(transaction.link(), what) : commitInSteps(transaction, what));
@@ -200,7 +200,7 @@ public final class MySqlDialect implements Dialect {
      * @param insert stores that id, if the procedure cannot
      */
     Mono<Boolean> open(
-            Transaction<?> transaction,
+            GuardTransaction<?> transaction,
             String what,
             Isolation level,
             List<Object> id,
@@ -230,9 +230,9 @@ public final class MySqlDialect implements Dialect {
                 });
     }
 
-    private Mono<?> openInSteps(Transaction<?> transaction, String what, Isolation level) {
+    private Mono<?> openInSteps(GuardTransaction<?> transaction, String what, Isolation level) {
         Link<?> link = transaction.link();
-        List<String> begin = new ArrayList<>(MySqlTransaction.begin(options, level.clause()));
+        List<String> begin = new ArrayList<>(MySqlTransactionSql.begin(options, level.clause()));
         begin.add("SELECT CONCAT('1 ', " + MySqlAddress.SQL + ")");
         Mono<Boolean> open = link.sendAll(begin).map(reply -> begun(transaction, reply));
         if (transaction.wasLent()) {
@@ -243,19 +243,19 @@ public final class MySqlDialect implements Dialect {
 
     /** Commits with the procedure. Only its own row confirms the commit. */
     Mono<Reply> commit(Link<?> link, String what) {
-        return link.row(Sql.of(MySqlFence.COMMIT))
-                .filter(reply -> reply.text().equals(MySqlFence.COMMITTED))
+        return link.row(Sql.of(MySqlFenceSql.COMMIT))
+                .filter(reply -> reply.text().equals(MySqlFenceSql.COMMITTED))
                 .single()
                 .onErrorMap(e -> ofCommit(link, what, e));
     }
 
     /** A failed reset does not undo the commit. */
-    private Mono<Reply> commitInSteps(Transaction<?> transaction, String what) {
+    private Mono<Reply> commitInSteps(GuardTransaction<?> transaction, String what) {
         Link<?> link = transaction.link();
-        return (transaction.wasLent() ? link.send(MySqlTransaction.STILL_OPEN) : Mono.empty())
+        return (transaction.wasLent() ? link.send(MySqlTransactionSql.STILL_OPEN) : Mono.empty())
                 .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
-                .then(link.send(MySqlTransaction.COMMIT).onErrorMap(e -> ofCommit(link, what, e)))
-                .then(link.send(MySqlTransaction.RESET)
+                .then(link.send(MySqlTransactionSql.COMMIT).onErrorMap(e -> ofCommit(link, what, e)))
+                .then(link.send(MySqlTransactionSql.RESET)
                         .doOnError(e -> link.markUnusable())
                         .onErrorComplete());
     }
@@ -265,9 +265,9 @@ public final class MySqlDialect implements Dialect {
     public Mono<Void> rollBack(Link<?> link) {
         if (link.isCancelled()) {
             link.markUnusable();
-            return link.send(MySqlTransaction.ROLLBACK).then();
+            return link.send(MySqlTransactionSql.ROLLBACK).then();
         }
-        return link.sendAll(List.of(MySqlTransaction.ROLLBACK, MySqlTransaction.RESET))
+        return link.sendAll(List.of(MySqlTransactionSql.ROLLBACK, MySqlTransactionSql.RESET))
                 .then();
     }
 
@@ -276,16 +276,16 @@ public final class MySqlDialect implements Dialect {
         if (errors.endsConnection(error)) {
             link.markUnusable();
         }
-        return Transaction.fail(error);
+        return GuardTransaction.fail(error);
     }
 
     @Override
-    public Fences fences(Transactions<?> transactions, Leases leases) {
-        return new MySqlFences(transactions, this, leases);
+    public Fences fences(CallRunner<?> runner, Leases leases) {
+        return new MySqlFences(runner, this, leases);
     }
 
     @Override
-    public Operations operations(Transactions<?> transactions) {
-        return new MySqlOperationIds(transactions, this);
+    public Operations operations(CallRunner<?> runner) {
+        return new MySqlOperations(runner, this);
     }
 }

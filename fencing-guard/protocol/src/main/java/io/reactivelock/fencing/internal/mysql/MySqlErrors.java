@@ -68,12 +68,12 @@ public final class MySqlErrors {
                 : error;
     }
 
-    /** Translates the lock timeout of {@link MySqlOperations#begin}. Call it before {@link #own}. */
+    /** Translates the lock timeout of {@link MySqlOperationSql#begin}. Call it before {@link #own}. */
     public Throwable ofOperation(String what, Throwable error) {
         return numbers.applyAsInt(error) == LOCK_TIMEOUT ? FencingGuardException.stillRunning(what, error) : error;
     }
 
-    /** Explains why a strict session rejected {@link MySqlOperations#remember}. Call it before {@link #own}. */
+    /** Explains why a strict session rejected {@link MySqlOperationSql#remember}. Call it before {@link #own}. */
     public Throwable ofResult(String what, Throwable error) {
         return numbers.applyAsInt(error) == 1406 ? resultTooLong(what, error) : error;
     }
@@ -201,7 +201,7 @@ public final class MySqlErrors {
         return Set.of(1050, 1060, 1304, 1359, 1360).contains(numbers.applyAsInt(error));
     }
 
-    /** Tells whether {@link MySqlFence#update} wrote nothing because it met a lock or an enforced table. */
+    /** Tells whether {@link MySqlFenceSql#update} wrote nothing because it met a lock or an enforced table. */
     public boolean needsTransaction(Throwable error) {
         int number = numberOrCause(error);
         return number == LOCK_TIMEOUT || number == 3572 || number == UNGUARDED;

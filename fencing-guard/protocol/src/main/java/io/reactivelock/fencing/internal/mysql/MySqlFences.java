@@ -6,8 +6,8 @@ import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.KeepAlive;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Transaction;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -25,24 +25,24 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
-/** The guard that sends the calls of {@link MySqlFence}. */
+/** The guard that sends the calls of {@link MySqlFenceSql}. */
 final class MySqlFences implements Fences {
-    private final Transactions<?> transactions;
+    private final CallRunner<?> runner;
     private final MySqlDialect dialect;
     private final MySqlErrors errors;
     private final Leases leases;
-    private final MySqlFence fence;
+    private final MySqlFenceSql fence;
     private final MySqlDefinitions definitions;
     private final MySqlUpdates updates;
 
-    MySqlFences(Transactions<?> transactions, MySqlDialect dialect, Leases leases) {
-        this.transactions = transactions;
+    MySqlFences(CallRunner<?> runner, MySqlDialect dialect, Leases leases) {
+        this.runner = runner;
         this.dialect = dialect;
         this.errors = dialect.errors();
         this.leases = leases;
-        this.fence = new MySqlFence(transactions.options());
-        this.definitions = new MySqlDefinitions(transactions, errors);
-        this.updates = new MySqlUpdates(transactions, errors);
+        this.fence = new MySqlFenceSql(runner.options());
+        this.definitions = new MySqlDefinitions(runner, errors);
+        this.updates = new MySqlUpdates(runner, errors);
     }
 
     @Override
@@ -74,7 +74,7 @@ final class MySqlFences implements Fences {
     public Call<Void> advance(String resource, FencingToken token) {
         FenceCall call = fence.advance(resource, token);
         return new Call<>(
-                call.what(), transactions.procedures(call.what(), link -> advance(link, resource, token, call)));
+                call.what(), runner.procedures(call.what(), link -> advance(link, resource, token, call)));
     }
 
     /** A cancel takes effect after the running statement. */
@@ -87,7 +87,7 @@ final class MySqlFences implements Fences {
         return new Call<>(
                 what,
                 Mono.fromSupplier(progress)
-                        .flatMap(advanced -> transactions.procedures(
+                        .flatMap(advanced -> runner.procedures(
                                 what,
                                 link -> Flux.fromIterable(sorted.entrySet())
                                         .takeWhile(one -> !link.isCancelled())
@@ -124,21 +124,21 @@ final class MySqlFences implements Fences {
         FenceCall call = fence.fenceOff(resource, upTo);
         return new Call<>(
                 call.what(),
-                transactions.procedures(
+                runner.procedures(
                         call.what(),
                         link -> link.row(call)
-                                .map(reply -> reply.text().equals(MySqlFence.COMMITTED))
+                                .map(reply -> reply.text().equals(MySqlFenceSql.COMMITTED))
                                 .onErrorMap(e -> errors.ofFence(call.what(), e))));
     }
 
     /** Fails on a replica as a write does, so that the connection is replaced. (E18) */
     @Override
     public Mono<String> highestToken(String resource) {
-        FenceCall call = MySqlFence.highestToken(resource);
-        return transactions.ask(
+        FenceCall call = MySqlFenceSql.highestToken(resource);
+        return runner.ask(
                 call.what(),
                 link -> link.row(call).map(reply -> {
-                    if (reply.text().equals(MySqlFence.READ_ONLY)) {
+                    if (reply.text().equals(MySqlFenceSql.READ_ONLY)) {
                         link.markUnusable();
                         throw MySqlErrors.notServing(call.what(), "its fence may be outdated", null);
                     }
@@ -148,7 +148,7 @@ final class MySqlFences implements Fences {
 
     @Override
     public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
-        String what = MySqlFence.what("check of", resource, token);
+        String what = MySqlFenceSql.what("check of", resource, token);
         return Mono.deferContextual(context -> callers.send(fence.check(resource, token, lease(context, token))))
                 .onErrorMap(e -> errors.ofCaller(what, errors.ofFence(what, resource, token, e)))
                 .then();
@@ -167,9 +167,9 @@ final class MySqlFences implements Fences {
 
     /** Only the procedure's own row confirms the commit. */
     @Override
-    public Transaction.Form write(String resource, FencingToken token, @Nullable String operation) {
-        String what = MySqlFence.whatOfWrite(resource, token, operation);
-        return new Transaction.Form(
+    public GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation) {
+        String what = MySqlFenceSql.whatOfWrite(resource, token, operation);
+        return new GuardTransaction.Form(
                 what,
                 transaction -> transaction
                         .link()
@@ -181,7 +181,7 @@ final class MySqlFences implements Fences {
 
     /** Only a separate advance ends the session of a paused holder. (E13) */
     @Override
-    public Transaction.@Nullable Form advancingWrite(String resource, FencingToken token) {
+    public GuardTransaction.@Nullable Form advancingWrite(String resource, FencingToken token) {
         return null;
     }
 
@@ -210,8 +210,8 @@ final class MySqlFences implements Fences {
     }
 
     private Duration lease(ContextView context, FencingToken token) {
-        return KeepAlive.of(leases, context, List.of(token), transactions.options())
-                .limit(transactions.options());
+        return KeepAlive.of(leases, context, List.of(token), runner.options())
+                .limit(runner.options());
     }
 
     /** Sorts by name, so that all callers lock the fences in the same order. (E15) */

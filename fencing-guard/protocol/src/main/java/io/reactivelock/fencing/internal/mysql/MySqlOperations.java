@@ -1,126 +1,117 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import static io.reactivelock.fencing.FencingGuardException.excerpt;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Operations;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.postgresql.FenceCall;
-import io.reactivelock.fencing.postgresql.OperationLimits;
-import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.PostgresFence;
 import java.time.Duration;
-import java.util.HexFormat;
-import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 
-/** The calls for operation ids without a fence. Send each in a transaction of {@link MySqlTransaction#begin}. */
-final class MySqlOperations {
-    /** The bytes that the schema's column for results holds. */
-    private static final int TEXT = 65_535;
+/** The operation ids in MySQL's {@code fencing_guard_operation}. */
+record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Operations {
+    @Override
+    public Function<String, Operation> of(String consumer, Duration maxWait) {
+        return id -> new Id(dialect, consumer, id, maxWait, MySqlOperationSql.begin(consumer, id));
+    }
 
-    private static final String BEGIN = "INSERT INTO fencing_guard_operation (resource, operation, done_at)"
-            + " VALUES (UNHEX(?), UNHEX(?), UTC_TIMESTAMP(6))";
+    private record Id(MySqlDialect dialect, String consumer, String id, Duration maxWait, FenceCall insert)
+            implements Operation {
+        @Override
+        public String what() {
+            return insert.what();
+        }
 
-    private static final String OF_ID = " WHERE resource = UNHEX(?) AND operation = UNHEX(?)";
+        @Override
+        public Mono<Start> begin(Link<?> link) {
+            return started(link, insert(link));
+        }
 
-    /** A locking read, because the snapshot of a caller's transaction can be older than the row. */
-    private static final String RESULT =
-            "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " LOCK IN SHARE MODE";
+        @Override
+        public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
+            Link<?> link = transaction.link();
+            return started(link, dialect.open(transaction, what(), level, insert.parameters(), maxWait, insert(link)));
+        }
 
-    /** A locking read, because a plain one can show an uncommitted result. */
-    private static final String LOOK_UP =
-            "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " FOR UPDATE SKIP LOCKED";
+        private Mono<Boolean> insert(Link<?> link) {
+            return MySqlWaits.pipelined(link, maxWait, link.send(insert))
+                    .thenReturn(true)
+                    .onErrorReturn(dialect.errors()::isDuplicateKey, false);
+        }
 
-    private static final String REMEMBER =
-            "UPDATE fencing_guard_operation SET result = CONVERT(COALESCE(UNHEX(?), X'') USING utf8mb4)" + OF_ID;
+        private Mono<Start> started(Link<?> link, Mono<Boolean> isFirst) {
+            MySqlErrors errors = dialect.errors();
+            return isFirst.flatMap(first -> first ? Mono.just(new Start(true, null)) : done(link))
+                    .onErrorMap(e -> errors.own(what(), Stage.OPEN, errors.ofOperation(what(), e)));
+        }
 
-    private static final String TRUNCATED =
-            "SELECT 1 FROM fencing_guard_operation" + OF_ID + " AND COALESCE(OCTET_LENGTH(result), 0) < ?";
+        /** The failed insert has locked the row, so it is there unless a trigger or another index rejected the id. */
+        private Mono<Start> done(Link<?> link) {
+            return link.send(MySqlOperationSql.result(consumer, id)).map(reply -> {
+                if (reply.rows().isEmpty()) {
+                    throw new FencingGuardException(
+                            Kind.PERMANENT, what() + ": rejected as a duplicate, but the id is not stored", null);
+                }
+                return new Start(false, MySqlOperationSql.parseResult((String) reply.value(0)));
+            });
+        }
 
-    /** Skips locked rows, so that it waits neither for a running operation nor for a concurrent call. */
-    private static final String FORGET = """
-            /*M! SET STATEMENT sql_safe_updates = 0 FOR */ DELETE done FROM (
-                SELECT resource, operation FROM fencing_guard_operation FORCE INDEX (fencing_guard_operation_age)
-                WHERE done_at < UTC_TIMESTAMP(6) - INTERVAL %s SECOND%s
-                ORDER BY done_at LIMIT %s FOR UPDATE SKIP LOCKED
-            ) AS oldest STRAIGHT_JOIN fencing_guard_operation AS done FORCE INDEX (PRIMARY)
-            ON done.resource = oldest.resource AND done.operation = oldest.operation""";
+        @Override
+        public Mono<?> store(Link<?> link, String result, int maxResult) {
+            FenceCall call = MySqlOperationSql.remember(consumer, id, result, maxResult);
+            Optional<FenceCall> truncated = MySqlOperationSql.truncated(consumer, id, result);
+            return link.send(call)
+                    .onErrorMap(e -> dialect.errors().ofResult(call.what(), e))
+                    .then(truncated.map(link::send).orElseGet(Mono::empty))
+                    .filter(found -> !found.rows().isEmpty())
+                    .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(call.what(), null)))
+                    .onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e));
+        }
 
-    private MySqlOperations() {}
+        /** A failed statement would not stop the commit, so the commit waits for the reply. */
+        @Override
+        public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
+            return store(transaction.link(), result, maxResult);
+        }
+
+        @Override
+        public Mono<String> lookUp(Link<?> link) {
+            return link.send(MySqlOperationSql.lookUp(consumer, id))
+                    .filter(reply -> !reply.rows().isEmpty())
+                    .mapNotNull(reply -> MySqlOperationSql.parseResult((String) reply.value(0)));
+        }
+    }
+
+    @Override
+    public int defaultMaxResult() {
+        return PostgresFence.MAX_RESULT;
+    }
+
+    @Override
+    public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
+        FenceCall call =
+                consumer == null ? MySqlOperationSql.forget(age, most) : MySqlOperationSql.forget(consumer, age, most);
+        return runner.run(
+                dialect.unfenced(call.what(), Isolation.READ_COMMITTED),
+                transaction -> MySqlUpdates.count(transaction.link(), Sql.of(call))
+                        .onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e)));
+    }
 
     /**
-     * Returns the call that stores an id. It waits for a running attempt, and fails with {@linkplain
-     * MySqlErrors#isDuplicateKey a duplicate key} if the operation is done.
+     * When a first attempt rolls back, each waiting insert inherits a lock on the gap. They block each other, and the
+     * server ends all but one.
      */
-    static FenceCall begin(String consumer, String id) {
-        return call(BEGIN, consumer, id);
-    }
-
-    /** Returns the call that reads the result of a done operation, as one row for {@link #parseResult}. */
-    static FenceCall result(String consumer, String id) {
-        return call(RESULT, consumer, id);
-    }
-
-    /** Returns the call of {@link #result} for auto-commit. It has no row for a new or running operation. */
-    static FenceCall lookUp(String consumer, String id) {
-        return call(LOOK_UP, consumer, id);
-    }
-
-    static @Nullable String parseResult(@Nullable String reply) {
-        return reply == null ? null : new String(HexFormat.of().parseHex(reply), UTF_8);
-    }
-
-    /** Returns the call that stores a result. Pass its error to {@link MySqlErrors#ofResult}. */
-    static FenceCall remember(String consumer, String id, String result, int maxResult) {
-        OperationLimits.requireResult(result, maxResult);
-        return new FenceCall(
-                "result of " + what(consumer, id),
-                REMEMBER,
-                0,
-                List.of(MySqlArguments.hex(result), MySqlArguments.hex(consumer), MySqlArguments.hex(id)));
-    }
-
-    /**
-     * Returns the call that must follow {@link #remember} if the result may not fit. Without a strict {@code sql_mode},
-     * the server cuts it silently. The call then replies with a row: fail with {@link MySqlErrors#resultTooLong}.
-     */
-    static Optional<FenceCall> truncated(String consumer, String id, String result) {
-        long bytes = result.getBytes(UTF_8).length;
-        return bytes <= TEXT
-                ? Optional.empty()
-                : Optional.of(new FenceCall(
-                        "result of " + what(consumer, id),
-                        TRUNCATED,
-                        0,
-                        List.of(MySqlArguments.hex(consumer), MySqlArguments.hex(id), bytes)));
-    }
-
-    /** Returns the call that deletes up to {@code most} old ids of all consumers. Its update count is their number. */
-    static FenceCall forget(Duration age, int most) {
-        return new FenceCall(
-                "deletion of operations older than " + Texts.duration(age),
-                FORGET.formatted(OperationLimits.ageInSeconds(age), "", most),
-                0,
-                List.of());
-    }
-
-    /** Returns the call of {@link #forget(Duration, int)} for one consumer. */
-    static FenceCall forget(String consumer, Duration age, int most) {
-        // a literal, so that the statement needs no preparation and can be sent as plain text
-        String ofConsumer = " AND resource = X'" + MySqlArguments.name("resource", consumer) + "'";
-        return new FenceCall(
-                "deletion of operations of '" + excerpt(consumer) + "' older than " + Texts.duration(age),
-                FORGET.formatted(OperationLimits.ageInSeconds(age), ofConsumer, most),
-                0,
-                List.of());
-    }
-
-    private static FenceCall call(String sql, String consumer, String id) {
-        List<Object> parameters =
-                List.of(MySqlArguments.name("resource", consumer), MySqlArguments.name("operation", id));
-        return new FenceCall(what(consumer, id), sql, 0, parameters);
-    }
-
-    private static String what(String consumer, String id) {
-        return "operation '" + excerpt(id) + "' of '" + excerpt(consumer) + "'";
+    @Override
+    public boolean isOvertaken(Throwable error) {
+        return dialect.errors().isDeadlock(error);
     }
 }

@@ -32,7 +32,7 @@ final class MySqlRowFence {
         this.table = MySqlTable.parse(rows.table());
         this.resource = rows.prefix() + Objects.requireNonNull(key, "key");
         this.token = token;
-        this.what = MySqlFence.what(operation, resource, token);
+        this.what = MySqlFenceSql.what(operation, resource, token);
         String column = MySqlTable.quoted(rows.column());
         // the first comparison uses the index; the second keeps apart keys that MySQL equates, such as 7 and 07
         this.hasKey = column + " = ? AND CAST(CONVERT(" + column + " USING utf8mb4) AS BINARY) = UNHEX(?)";

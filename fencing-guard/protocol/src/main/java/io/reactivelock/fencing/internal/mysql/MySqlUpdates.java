@@ -4,8 +4,8 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.Transaction;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -19,15 +19,15 @@ import reactor.core.publisher.Mono;
 
 /** The single-statement writes of the guard for MySQL, and the advance of a row fence. */
 final class MySqlUpdates {
-    private final Transactions<?> transactions;
+    private final CallRunner<?> runner;
     private final MySqlErrors errors;
-    private final MySqlWrites writes = new MySqlWrites();
+    private final MySqlWriteCache writes = new MySqlWriteCache();
 
     /** Kept for each connection, because a new one can lead to another server. */
     private final Map<Object, Boolean> inCluster = Collections.synchronizedMap(new WeakHashMap<>());
 
-    MySqlUpdates(Transactions<?> transactions, MySqlErrors errors) {
-        this.transactions = transactions;
+    MySqlUpdates(CallRunner<?> runner, MySqlErrors errors) {
+        this.runner = runner;
         this.errors = errors;
     }
 
@@ -47,19 +47,19 @@ final class MySqlUpdates {
      * Tries one statement that includes the check. If that cannot be done or writes nothing, a guarded transaction
      * waits for the fence, and either rejects the token or runs the user's statement.
      */
-    Update update(String resource, FencingToken token, String sql, Supplier<Transaction.Form> guarded) {
+    Update update(String resource, FencingToken token, String sql, Supplier<GuardTransaction.Form> guarded) {
         MySqlWrite write = parse(sql);
-        FenceCall call = write.isPlain() ? MySqlFence.update(resource, token, write) : null;
-        String what = call == null ? MySqlFence.what("update of", resource, token) : call.what();
+        FenceCall call = write.isPlain() ? MySqlFenceSql.update(resource, token, write) : null;
+        String what = call == null ? MySqlFenceSql.what("update of", resource, token) : call.what();
         return new Update(what, call == null ? Update.UNCOUNTED : write.parameters(), false, values -> {
-            Mono<Long> inTransaction = Mono.defer(() -> transactions.run(
+            Mono<Long> inTransaction = Mono.defer(() -> runner.run(
                     guarded.get(),
                     transaction -> count(transaction.link(), new Sql(write.sql(), values.list(), true))
                             .onErrorMap(e -> errors.ofUser(what, Stage.OPEN, e))));
             if (call == null || !values.isRepeatable()) {
                 return inTransaction;
             }
-            return transactions
+            return runner
                     .ofUser(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
                     .onErrorReturn(errors::needsTransaction, 0L)
                     .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
@@ -73,7 +73,7 @@ final class MySqlUpdates {
                 call.what(),
                 write.parameters(),
                 false,
-                values -> transactions.ofUser(
+                values -> runner.ofUser(
                         call.what(),
                         link -> count(link, Sql.of(call, values.list()))
                                 .flatMap(written -> written > 0
@@ -82,8 +82,8 @@ final class MySqlUpdates {
     }
 
     Mono<Void> advance(MySqlRowFence rows) {
-        return transactions.run(
-                transactions.dialect().unfenced(rows.what(), Isolation.READ_COMMITTED),
+        return runner.run(
+                runner.dialect().unfenced(rows.what(), Isolation.READ_COMMITTED),
                 transaction -> transaction
                         .link()
                         .send(rows.advance())
@@ -108,10 +108,10 @@ final class MySqlUpdates {
         Boolean known = inCluster.get(session);
         return known != null
                 ? Mono.just(known)
-                : link.send(MySqlFence.CLUSTER_SETTINGS)
+                : link.send(MySqlFenceSql.CLUSTER_SETTINGS)
                         .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
                         .map(settings -> settings.rows().stream()
-                                .anyMatch(row -> MySqlFence.meansCluster(Objects.toString(row.get(1), ""))))
+                                .anyMatch(row -> MySqlFenceSql.meansCluster(Objects.toString(row.get(1), ""))))
                         .doOnNext(found -> inCluster.put(session, found));
     }
 }

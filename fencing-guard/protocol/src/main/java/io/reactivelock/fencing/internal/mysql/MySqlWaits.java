@@ -11,18 +11,18 @@ public final class MySqlWaits {
 
     /** Runs the guard's own statements under the timeout, which goes out in the same round trip. */
     public static <T> Mono<T> pipelined(Link<?> link, Duration timeout, Mono<T> statements) {
-        return restoring(link, Link.pipeline(link.send(MySqlTransaction.limitWaits(timeout)), statements));
+        return restoring(link, Link.pipeline(link.send(MySqlTransactionSql.limitWaits(timeout)), statements));
     }
 
     /** Runs a user's statement after the setting's reply, because a driver may prepare it and misread that reply. */
     public static <T> Mono<T> inTurn(Link<?> link, Duration timeout, Mono<T> statement) {
-        return restoring(link, link.send(MySqlTransaction.limitWaits(timeout)).then(statement));
+        return restoring(link, link.send(MySqlTransactionSql.limitWaits(timeout)).then(statement));
     }
 
     /** A cancel queues the restoration at once, ahead of the caller's next statement. */
     private static <T> Mono<T> restoring(Link<?> link, Mono<T> limited) {
         return link.limit(Mono.defer(() -> {
-            Mono<Reply> restore = link.send(MySqlTransaction.RESTORE_WAITS)
+            Mono<Reply> restore = link.send(MySqlTransactionSql.RESTORE_WAITS)
                     .doOnError(e -> link.markUnusable())
                     .cache();
             // a failure here means a lost session, and must not hide the first error

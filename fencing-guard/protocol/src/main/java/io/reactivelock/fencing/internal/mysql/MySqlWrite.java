@@ -137,7 +137,7 @@ final class MySqlWrite {
         return parametersBeforeCondition;
     }
 
-    /** Returns the plain statement with the check of {@link MySqlFence#update}. */
+    /** Returns the plain statement with the check of {@link MySqlFenceSql#update}. */
     String fenced() {
         if (fenced == null) {
             throw notPlain();

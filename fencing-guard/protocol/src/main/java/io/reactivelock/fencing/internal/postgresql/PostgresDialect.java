@@ -13,8 +13,8 @@ import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.StatementText;
-import io.reactivelock.fencing.internal.Transaction;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -80,8 +80,8 @@ public final class PostgresDialect implements Dialect {
     }
 
     /** Returns a form whose commit is a text that fails if the transaction was aborted or replaced. */
-    Transaction.Form form(String what, Function<Transaction<?>, Mono<Boolean>> open, String commit) {
-        return new Transaction.Form(
+    GuardTransaction.Form form(String what, Function<GuardTransaction<?>, Mono<Boolean>> open, String commit) {
+        return new GuardTransaction.Form(
                 what,
                 open,
                 transaction -> confirmed(what, transaction.sendCommit(commit))
@@ -151,7 +151,7 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Transaction.Form unfenced(String what, Isolation level) {
+    public GuardTransaction.Form unfenced(String what, Isolation level) {
         String sql = level == Isolation.READ_COMMITTED
                 ? begin
                 : begin.replace(Isolation.READ_COMMITTED.clause(), level.clause());
@@ -188,7 +188,7 @@ public final class PostgresDialect implements Dialect {
     @Override
     public <T> Mono<T> failed(Link<?> link, Throwable error) {
         if (!errors.isReadOnly(error)) {
-            return Transaction.fail(error);
+            return GuardTransaction.fail(error);
         }
         return link.row(Sql.of("SHOW transaction_read_only"))
                 .map(reply -> reply.text().equals("off"))
@@ -203,12 +203,12 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Fences fences(Transactions<?> transactions, Leases leases) {
-        return new PostgresFences(transactions, this, leases);
+    public Fences fences(CallRunner<?> runner, Leases leases) {
+        return new PostgresFences(runner, this, leases);
     }
 
     @Override
-    public Operations operations(Transactions<?> transactions) {
-        return new PostgresOperations(transactions, this);
+    public Operations operations(CallRunner<?> runner) {
+        return new PostgresOperations(runner, this);
     }
 }

@@ -8,8 +8,8 @@ import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.Transaction;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.BulkAdvance;
 import io.reactivelock.fencing.postgresql.FenceCall;
@@ -30,18 +30,18 @@ import reactor.core.publisher.Mono;
 
 /** The guard that sends the calls of {@link PostgresFence}. */
 final class PostgresFences implements Fences {
-    private final Transactions<?> transactions;
+    private final CallRunner<?> runner;
     private final PostgresDialect dialect;
     private final FenceErrors errors;
     private final Leases leases;
     private final PostgresFence fence;
 
-    PostgresFences(Transactions<?> transactions, PostgresDialect dialect, Leases leases) {
-        this.transactions = transactions;
+    PostgresFences(CallRunner<?> runner, PostgresDialect dialect, Leases leases) {
+        this.runner = runner;
         this.dialect = dialect;
         this.errors = dialect.errors();
         this.leases = leases;
-        this.fence = PostgresFence.create(transactions.options());
+        this.fence = PostgresFence.create(runner.options());
     }
 
     @Override
@@ -74,7 +74,7 @@ final class PostgresFences implements Fences {
         FenceCall call = fence.advance(resource, token);
         return new Call<>(
                 call.what(),
-                transactions.committed(
+                runner.committed(
                         call.what(), link -> ofFence(call, commit(link, call)).then()));
     }
 
@@ -86,7 +86,7 @@ final class PostgresFences implements Fences {
         return new Call<>(
                 what,
                 Mono.fromSupplier(progress)
-                        .flatMap(advanced -> transactions.committed(
+                        .flatMap(advanced -> runner.committed(
                                 what,
                                 link -> Mono.just(all)
                                         .expand(next -> advance(link, next, advanced))
@@ -112,7 +112,7 @@ final class PostgresFences implements Fences {
     /** After a lock timeout, a second statement finds the blocking session. */
     @Override
     public Call<Boolean> fenceOff(String resource, long upTo) {
-        FenceCall call = OperatorCalls.fenceOff(resource, upTo, transactions.options());
+        FenceCall call = OperatorCalls.fenceOff(resource, upTo, runner.options());
         Mono<String> blocker = ask(OperatorCalls.blocker(resource)).onErrorReturn("");
         return new Call<>(
                 call.what(),
@@ -147,7 +147,7 @@ final class PostgresFences implements Fences {
     private Mono<Void> check(
             Link<?> callers, FenceCall call, List<FencingToken> tokens, Function<FenceCall, Sql> form) {
         return Mono.deferContextual(context -> {
-                    KeepAlive holder = KeepAlive.of(leases, context, tokens, transactions.options());
+                    KeepAlive holder = KeepAlive.of(leases, context, tokens, runner.options());
                     Mono<Reply> check = ofFence(call, callers.send(form.apply(holder.limited(call))));
                     Mono<Reply> inTransaction = switch (callers.session().state()) {
                         case OPEN -> check;
@@ -162,7 +162,7 @@ final class PostgresFences implements Fences {
 
     /** BEGIN and the check take one round trip. */
     @Override
-    public Transaction.Form write(String resource, FencingToken token, @Nullable String operation) {
+    public GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation) {
         FenceCall call = operation == null ? fence.check(resource, token) : fence.checkOnce(resource, token, operation);
         return dialect.form(
                 operation == null ? fence.write(resource, token) : call.what(),
@@ -172,9 +172,9 @@ final class PostgresFences implements Fences {
 
     /** A new fence and a snapshot above READ COMMITTED need a committed advance, and one more round trip. (E2) */
     @Override
-    public Transaction.Form advancingWrite(String resource, FencingToken token) {
+    public GuardTransaction.Form advancingWrite(String resource, FencingToken token) {
         FenceCall enter = fence.tryEnter(resource, token);
-        Function<Transaction<?>, Mono<Reply>> apart = transaction -> {
+        Function<GuardTransaction<?>, Mono<Reply>> apart = transaction -> {
             Mono<Reply> advance = transaction.link().send("ROLLBACK; " + advanceAsText(Map.of(resource, token)));
             return Link.pipeline(ofFence(enter, advance), begin(transaction, fence.check(resource, token), token));
         };
@@ -187,8 +187,8 @@ final class PostgresFences implements Fences {
                 PostgresFence.commit());
     }
 
-    private Mono<Reply> begin(Transaction<?> transaction, FenceCall check, FencingToken token) {
-        KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), transactions.options());
+    private Mono<Reply> begin(GuardTransaction<?> transaction, FenceCall check, FencingToken token) {
+        KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), runner.options());
         transaction.keepAliveDuringWork(() -> keepAlive(holder, transaction.link()));
         return ofFence(check, PostgresDialect.begin(transaction.link(), holder.limited(check)));
     }
@@ -224,7 +224,7 @@ final class PostgresFences implements Fences {
                 call.what(),
                 call.first(),
                 true,
-                values -> transactions.ofUser(
+                values -> runner.ofUser(
                         call.what(),
                         link -> PostgresDialect.confirmed(call.what(), link.send(Sql.of(call, values.list())))
                                 .flatMap(reply -> {
@@ -238,7 +238,7 @@ final class PostgresFences implements Fences {
     }
 
     private Mono<String> ask(FenceCall call) {
-        return transactions.ask(call.what(), link -> link.row(call).map(Reply::text));
+        return runner.ask(call.what(), link -> link.row(call).map(Reply::text));
     }
 
     FenceCall checkCommit(CommitCheck.Claim claim) {
@@ -254,7 +254,7 @@ final class PostgresFences implements Fences {
     }
 
     private Mono<Reply> committed(FenceCall call) {
-        return transactions.committed(call.what(), link -> commit(link, call));
+        return runner.committed(call.what(), link -> commit(link, call));
     }
 
     private static Mono<Reply> commit(Link<?> link, FenceCall call) {

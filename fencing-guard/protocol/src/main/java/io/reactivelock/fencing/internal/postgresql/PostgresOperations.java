@@ -5,8 +5,8 @@ import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.Transaction;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The operation ids in PostgreSQL's {@code fencing_guard_operation}. */
-record PostgresOperations(Transactions<?> transactions, PostgresDialect dialect) implements Operations {
+record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) implements Operations {
     /** Keeps a pipelined statement from committing by itself, if the transaction has not begun or has ended. */
     private static final String IF_OPEN =
             " WHERE pg_catalog.current_setting('fencing_guard.own', true) OPERATOR(pg_catalog.=) 'open'";
@@ -38,7 +38,7 @@ record PostgresOperations(Transactions<?> transactions, PostgresDialect dialect)
     /** The first call of a JVM blocks while it reads the guard's SQL from the class path. */
     @Override
     public Function<String, Operation> of(String consumer, Duration maxWait) {
-        PostgresFence fence = PostgresFence.create(transactions.options().lockTimeout(maxWait));
+        PostgresFence fence = PostgresFence.create(runner.options().lockTimeout(maxWait));
         return id -> new Id(dialect, consumer, id, fence.once(consumer, id));
     }
 
@@ -54,7 +54,7 @@ record PostgresOperations(Transactions<?> transactions, PostgresDialect dialect)
         }
 
         @Override
-        public Mono<Start> open(Transaction<?> transaction, Isolation level) {
+        public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
             return started(Link.pipeline(
                     dialect.unfenced(what(), level).open().apply(transaction),
                     transaction.link().row(new Sql(once.sql() + IF_OPEN, once.parameters(), false))));
@@ -73,7 +73,7 @@ record PostgresOperations(Transactions<?> transactions, PostgresDialect dialect)
         }
 
         @Override
-        public Mono<?> storeLast(Transaction<?> transaction, String result, int maxResult) {
+        public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
             OperationLimits.requireResult(result, maxResult);
             transaction.sendWithCommit(
                     Sql.of(PostgresText.of(new FenceCall(what(), STORE, 0, List.of(consumer, id, result)))));
@@ -97,7 +97,7 @@ record PostgresOperations(Transactions<?> transactions, PostgresDialect dialect)
     public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
         FenceCall call =
                 consumer == null ? PostgresFence.forget(age, most) : OperationCalls.forget(consumer, age, most);
-        return transactions.committed(
+        return runner.committed(
                 call.what(),
                 link -> PostgresDialect.confirmed(call.what(), link.row(call)).map(Reply::number));
     }

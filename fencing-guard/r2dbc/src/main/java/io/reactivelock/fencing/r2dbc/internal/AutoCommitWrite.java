@@ -3,7 +3,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.internal.Handle;
-import io.reactivelock.fencing.internal.LeasedTransaction;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.UserStatement;
 import java.lang.reflect.Method;
 import java.util.ArrayDeque;
@@ -38,7 +38,7 @@ final class AutoCommitWrite extends Handle {
     private static final class Execution {
         private final LeasedConnection connection;
         private final UserStatement statement;
-        private final LeasedTransaction<Connection> transaction;
+        private final ApplicationTransaction<Connection> transaction;
         private volatile Sinks.Empty<Void> last = Sinks.empty();
 
         /** Ends a series of bindings, because r2dbc-postgresql waits for each result to be read to its end. */
@@ -50,7 +50,7 @@ final class AutoCommitWrite extends Handle {
         Execution(
                 LeasedConnection connection,
                 UserStatement statement,
-                LeasedTransaction<Connection> transaction,
+                ApplicationTransaction<Connection> transaction,
                 Sinks.One<Boolean> stop) {
             this.stop = stop;
             this.connection = connection;
@@ -126,7 +126,7 @@ final class AutoCommitWrite extends Handle {
     static Flux<Object> values(
             LeasedConnection connection, Object owner, Publisher<?> request, UserStatement statement) {
         return Flux.defer(() -> {
-            Sinks.One<LeasedTransaction<Connection>> begun = Sinks.one();
+            Sinks.One<ApplicationTransaction<Connection>> begun = Sinks.one();
             Sinks.Empty<Void> read = Sinks.empty();
             Mono<Void> committed = connection
                     .inOwnTransaction(
@@ -163,7 +163,7 @@ final class AutoCommitWrite extends Handle {
         }));
     }
 
-    private static Flux<Object> gated(Object owner, Publisher<?> request, LeasedTransaction<Connection> transaction) {
+    private static Flux<Object> gated(Object owner, Publisher<?> request, ApplicationTransaction<Connection> transaction) {
         return R2dbcHandle.gated(owner, Flux.from(request).doOnError(transaction.gate()::doom), transaction, false);
     }
 

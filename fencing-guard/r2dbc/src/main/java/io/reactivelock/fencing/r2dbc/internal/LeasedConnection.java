@@ -7,7 +7,7 @@ import io.r2dbc.spi.TransactionDefinition;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.LeasedTransaction;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
@@ -50,7 +50,7 @@ final class LeasedConnection {
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
     private final Disposable.Swap watch = Disposables.swap();
     private final AtomicBoolean wasUsed = new AtomicBoolean(true);
-    private volatile LeasedTransaction<Connection> current;
+    private volatile ApplicationTransaction<Connection> current;
     private volatile Mono<Void> begun = Mono.empty();
     private volatile boolean isClosed;
     private volatile boolean isBroken;
@@ -111,7 +111,7 @@ final class LeasedConnection {
     /** Sends a request of a statement, a batch or the connection. */
     Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement, boolean isSeries) {
         return Flux.defer(() -> {
-            LeasedTransaction<Connection> transaction = current;
+            ApplicationTransaction<Connection> transaction = current;
             wasUsed.set(true);
             Flux<Object> gated = R2dbcHandle.gated(owner, request, transaction, isSeries);
             return begun.thenMany(Flux.defer(() -> {
@@ -137,7 +137,7 @@ final class LeasedConnection {
     Mono<Void> ownCheck(Collection<FencingToken> tokens, Function<Connection, Mono<Void>> check) {
         Mono<Void> onReal = check.apply(real);
         return Mono.defer(() -> {
-            LeasedTransaction<Connection> transaction = current;
+            ApplicationTransaction<Connection> transaction = current;
             return begun.then(Mono.defer(() -> {
                 Throwable failure = transaction.gate().failure();
                 return failure == null
@@ -148,7 +148,7 @@ final class LeasedConnection {
     }
 
     /** Runs the guard's own statements to their end, as one request at the gate. */
-    private static Mono<Void> admitted(LeasedTransaction<Connection> transaction, Mono<Void> statements) {
+    private static Mono<Void> admitted(ApplicationTransaction<Connection> transaction, Mono<Void> statements) {
         return Mono.defer(() -> {
             Gate.Request request = transaction.gate().admit(null);
             return statements.doOnTerminate(request::end).cache();
@@ -161,7 +161,7 @@ final class LeasedConnection {
         boolean isReadOnly =
                 definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
         return Mono.defer(() -> {
-            LeasedTransaction<Connection> transaction = current;
+            ApplicationTransaction<Connection> transaction = current;
             Mono<Void> begin = admittedInTurn(
                     transaction,
                     () -> isReadOnly || transaction.hasBegun()
@@ -196,9 +196,9 @@ final class LeasedConnection {
                 .then(Mono.defer(() -> admittedInTurn(current, () -> Mono.from(real.setAutoCommit(value)))));
     }
 
-    private Mono<Void> end(Function<LeasedTransaction<Connection>, Mono<Void>> step) {
+    private Mono<Void> end(Function<ApplicationTransaction<Connection>, Mono<Void>> step) {
         return Mono.defer(() -> {
-            LeasedTransaction<Connection> ending = current;
+            ApplicationTransaction<Connection> ending = current;
             if (isClosed) {
                 return Mono.error(ending.gate().late());
             }
@@ -208,7 +208,7 @@ final class LeasedConnection {
         });
     }
 
-    private synchronized void openNext(LeasedTransaction<Connection> ended) {
+    private synchronized void openNext(ApplicationTransaction<Connection> ended) {
         if (ended.isUnusable()) {
             isBroken = true;
         } else if (!isClosed) {
@@ -221,9 +221,9 @@ final class LeasedConnection {
      *
      * @param body completes when it has subscribed to its last request
      */
-    Mono<Void> inOwnTransaction(UserStatement statement, Function<LeasedTransaction<Connection>, Mono<Void>> body) {
+    Mono<Void> inOwnTransaction(UserStatement statement, Function<ApplicationTransaction<Connection>, Mono<Void>> body) {
         return admittedInTurn(current, () -> {
-            LeasedTransaction<Connection> own = chain.on(real, scope);
+            ApplicationTransaction<Connection> own = chain.on(real, scope);
             autoCommitWrites.incrementAndGet();
             return own.begin(Mono.defer(() -> Mono.from(real.beginTransaction())), true)
                     .then(Mono.defer(() -> own.before(statement).then(body.apply(own))))
@@ -243,7 +243,7 @@ final class LeasedConnection {
 
     /** Rolls back an open transaction, which a pool would pass on after a cancelled begin. */
     private Mono<Void> closeOnce() {
-        LeasedTransaction<Connection> last;
+        ApplicationTransaction<Connection> last;
         synchronized (this) {
             isClosed = true;
             last = current;
@@ -266,7 +266,7 @@ final class LeasedConnection {
     }
 
     /** Takes the turn before the admission. An end waits for all admitted steps, so none may queue behind it. */
-    private Mono<Void> admittedInTurn(LeasedTransaction<Connection> transaction, Supplier<Mono<Void>> step) {
+    private Mono<Void> admittedInTurn(ApplicationTransaction<Connection> transaction, Supplier<Mono<Void>> step) {
         return takingTurn(earlier -> admitted(transaction, earlier.then(Mono.defer(step))));
     }
 

@@ -8,7 +8,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.Dialect;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.mysql.MySqlDialect;
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
 import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
@@ -39,8 +39,8 @@ public final class R2dbcPool implements SqlPool<Connection> {
                 new ReplyTimeouts(Objects.requireNonNull(options, "options").replyTimeout());
     }
 
-    public static Transactions<Connection> transactions(ConnectionFactory factory, FencingGuardOptions options) {
-        return new Transactions<>(new R2dbcPool(factory, options), options, CheckedConnections.leasesOf(factory));
+    public static CallRunner<Connection> runner(ConnectionFactory factory, FencingGuardOptions options) {
+        return new CallRunner<>(new R2dbcPool(factory, options), options, CheckedConnections.leasesOf(factory));
     }
 
     /** Tells whether the factory's metadata, which pools and proxies pass on, names MySQL or MariaDB. */

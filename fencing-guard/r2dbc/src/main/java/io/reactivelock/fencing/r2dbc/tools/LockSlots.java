@@ -6,7 +6,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.mysql.MySqlWaits;
 import io.reactivelock.fencing.r2dbc.tools.Tools.Mode;
 import io.reactivelock.sql.internal.MySqlFailure;
@@ -57,12 +57,12 @@ final class LockSlots implements Tools.Names {
     /** A locking read, because a plain one would begin the snapshot of a caller that tries again. */
     private static final String FILLED = READ.formatted(SLOTS) + " LOCK IN SHARE MODE";
 
-    private final Transactions<Connection> transactions;
+    private final CallRunner<Connection> runner;
     private final String what;
     private final List<Long> slots;
 
-    LockSlots(Transactions<Connection> transactions, Collection<String> names) {
-        this.transactions = transactions;
+    LockSlots(CallRunner<Connection> runner, Collection<String> names) {
+        this.runner = runner;
         this.what = AdvisoryLocks.of(names).what();
         this.slots = names.stream().map(LockSlots::slot).distinct().sorted().toList();
     }
@@ -72,8 +72,8 @@ final class LockSlots implements Tools.Names {
     }
 
     /** Fills the table only if rows are missing, because the insert would wait for every holder. */
-    static Mono<Void> createSchema(Transactions<Connection> transactions) {
-        return transactions.committed(
+    static Mono<Void> createSchema(CallRunner<Connection> runner) {
+        return runner.committed(
                 "createSchema",
                 link -> link.send(CREATE)
                         .then(link.row(Sql.of("SELECT COUNT(*) FROM fencing_guard_slot")))
@@ -98,7 +98,7 @@ final class LockSlots implements Tools.Names {
             throw new IllegalArgumentException("tryLock takes one name on MySQL and MariaDB, which cannot release a row"
                     + " before the transaction ends; use tryWithLock for the " + what);
         }
-        return connection -> transactions.inCallers(
+        return connection -> runner.inCallers(
                 connection,
                 what,
                 link -> (mode.waits() ? await(link, mode) : attempt(link, mode))
@@ -106,7 +106,7 @@ final class LockSlots implements Tools.Names {
     }
 
     private Mono<Boolean> await(Link<?> link, Mode mode) {
-        Duration lockTimeout = transactions.options().lockTimeout();
+        Duration lockTimeout = runner.options().lockTimeout();
         if (mode.isOwn()) {
             return mode == Mode.WAIT_IN_LIMITED ? turn(link) : MySqlWaits.pipelined(link, lockTimeout, turn(link));
         }

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.r2dbc.tools;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcTransientResourceException;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.mysql.MySqlWaits;
 import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
 import io.reactivelock.sql.internal.MySqlFailure;
@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /** The tools on MySQL and MariaDB. */
-record MySqlTools(Transactions<Connection> transactions) implements Tools {
+record MySqlTools(CallRunner<Connection> runner) implements Tools {
     private static final Pattern LOCKING =
             Pattern.compile("\\b(FOR\\s+(UPDATE|SHARE)|LOCK\\s+IN\\s+SHARE\\s+MODE)\\b", Pattern.CASE_INSENSITIVE);
 
@@ -23,10 +23,10 @@ record MySqlTools(Transactions<Connection> transactions) implements Tools {
     @Override
     public <T> Mono<T> lockRows(Connection connection, String what, Mono<T> select) {
         return Mono.defer(() -> MySqlWaits.inTurn(
-                        transactions.join(connection, what),
-                        transactions.options().lockTimeout(),
+                        runner.join(connection, what),
+                        runner.options().lockTimeout(),
                         select))
-                .onErrorMap(e -> isOfRowFunction(e) ? e : transactions.explain(what, e));
+                .onErrorMap(e -> isOfRowFunction(e) ? e : runner.explain(what, e));
     }
 
     /** r2dbc-mariadb reports a wrong column type like this. Without a number, it would count as a lost connection. */
@@ -36,12 +36,12 @@ record MySqlTools(Transactions<Connection> transactions) implements Tools {
 
     @Override
     public Names names(Collection<String> names) {
-        return new LockSlots(transactions, names);
+        return new LockSlots(runner, names);
     }
 
     @Override
     public Mono<Void> createSchemaOfNames() {
-        return LockSlots.createSchema(transactions);
+        return LockSlots.createSchema(runner);
     }
 
     @Override

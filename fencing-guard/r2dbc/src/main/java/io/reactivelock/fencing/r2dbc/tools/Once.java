@@ -55,7 +55,7 @@ public final class Once {
      * @return a new instance
      */
     public static Once create(ConnectionFactory pool, String consumer, FencingGuardOptions options) {
-        return new Once(new SqlOnce<>(R2dbcPool.transactions(pool, options), consumer, false));
+        return new Once(new SqlOnce<>(R2dbcPool.runner(pool, options), consumer, false));
     }
 
     /**

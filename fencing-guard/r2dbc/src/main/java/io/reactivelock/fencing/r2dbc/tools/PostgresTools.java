@@ -3,7 +3,7 @@ package io.reactivelock.fencing.r2dbc.tools;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
 import java.util.Collection;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /** The tools on PostgreSQL. */
-record PostgresTools(Transactions<Connection> transactions) implements Tools {
+record PostgresTools(CallRunner<Connection> runner) implements Tools {
     private static final Pattern LOCKING =
             Pattern.compile("\\bFOR\\s+(NO\\s+KEY\\s+UPDATE|UPDATE|KEY\\s+SHARE|SHARE)\\b", Pattern.CASE_INSENSITIVE);
 
@@ -31,13 +31,13 @@ record PostgresTools(Transactions<Connection> transactions) implements Tools {
     @Override
     public <T> Mono<T> lockRows(Connection connection, String what, Mono<T> select) {
         return Mono.defer(() -> {
-                    Link<?> link = transactions.join(connection, what);
+                    Link<?> link = runner.join(connection, what);
                     // the statements are pipelined; an error of one cancels the others
                     return Mono.zip(
                             link.send(LIMIT.formatted(lockTimeoutMillis())), link.limit(select), link.send(GIVE_BACK));
                 })
                 .map(replies -> replies.getT2())
-                .onErrorMap(e -> transactions.explain(what, e));
+                .onErrorMap(e -> runner.explain(what, e));
     }
 
     @Override
@@ -57,7 +57,7 @@ record PostgresTools(Transactions<Connection> transactions) implements Tools {
             @Override
             public Function<Connection, Mono<Boolean>> locking(Mode mode) {
                 Sql sql = Sql.of(mode.waits() ? locks.waiting(lockTimeoutMillis()) : locks.trying());
-                return connection -> transactions.inCallers(
+                return connection -> runner.inCallers(
                         connection, locks.what(), link -> link.row(sql).map(reply -> Boolean.valueOf(reply.text())));
             }
         };
@@ -74,6 +74,6 @@ record PostgresTools(Transactions<Connection> transactions) implements Tools {
     }
 
     private long lockTimeoutMillis() {
-        return transactions.options().lockTimeout().toMillis();
+        return runner.options().lockTimeout().toMillis();
     }
 }

@@ -7,7 +7,7 @@ import io.r2dbc.spi.Statement;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -82,13 +82,13 @@ public final class RowLock {
             BiFunction<? super Connection, ? super List<R>, ? extends Publisher<? extends T>> work) {
         requireLocking(sql);
         Objects.requireNonNull(work, "work");
-        return tools.transactions()
+        return tools.runner()
                 .around(
                         WHAT,
                         connection -> this.<R>lock(connection, sql, bind, row)
                                 .filter(rows -> !rows.isEmpty())
                                 .flatMapMany(rows ->
-                                        Transaction.<Connection, T>start(connection, it -> work.apply(it, rows))));
+                                        GuardTransaction.<Connection, T>start(connection, it -> work.apply(it, rows))));
     }
 
     /**

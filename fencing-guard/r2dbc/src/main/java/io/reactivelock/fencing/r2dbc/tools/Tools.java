@@ -3,7 +3,7 @@ package io.reactivelock.fencing.r2dbc.tools;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.Transactions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.util.Collection;
 import java.util.List;
@@ -13,11 +13,11 @@ import reactor.core.publisher.Mono;
 /** The statements of the row and name locks in one kind of database. Methods check their arguments when called. */
 interface Tools {
     static Tools of(ConnectionFactory pool, FencingGuardOptions options) {
-        Transactions<Connection> transactions = R2dbcPool.transactions(pool, options);
-        return R2dbcPool.isMySql(pool) ? new MySqlTools(transactions) : new PostgresTools(transactions);
+        CallRunner<Connection> runner = R2dbcPool.runner(pool, options);
+        return R2dbcPool.isMySql(pool) ? new MySqlTools(runner) : new PostgresTools(runner);
     }
 
-    Transactions<Connection> transactions();
+    CallRunner<Connection> runner();
 
     /** Tells whether the user's SELECT has a locking clause. */
     boolean isLocking(String sql);

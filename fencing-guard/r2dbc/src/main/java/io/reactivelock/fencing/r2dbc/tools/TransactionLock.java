@@ -5,7 +5,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.NestedWriteCheck;
-import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.r2dbc.tools.Tools.Mode;
 import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
 import java.util.Collection;
@@ -177,12 +177,12 @@ public final class TransactionLock {
         List<NestedWriteCheck> marks = locks.keys().stream()
                 .map(key -> new NestedWriteCheck(pool, "lock " + key))
                 .toList();
-        Function<Connection, Publisher<T>> marked = connection -> Transaction.start(connection, work);
+        Function<Connection, Publisher<T>> marked = connection -> GuardTransaction.start(connection, work);
         for (NestedWriteCheck mark : marks) {
             marked = mark.mark(marked);
         }
         Function<Connection, Publisher<T>> whenLocked = marked;
-        Mono<T> call = tools.transactions()
+        Mono<T> call = tools.runner()
                 .aroundLocks(
                         locks.what(),
                         isLimited ->

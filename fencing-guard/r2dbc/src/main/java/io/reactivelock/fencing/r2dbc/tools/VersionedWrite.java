@@ -4,7 +4,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.Transaction;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.function.BiFunction;
@@ -92,7 +92,7 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return tools.transactions()
+        return tools.runner()
                 .<T>around("versioned write", connection -> attempt(connection, false, read, change, write))
                 .retryWhen(repeats.retry());
     }
@@ -128,7 +128,7 @@ public final class VersionedWrite {
         // calls the function again after a conflict, because r2dbc-mariadb forgets the parameters of an executed
         // statement
         Mono<Versioned<T>> row = Mono.defer(() ->
-                Transaction.<Connection, Versioned<T>>start(connection, read).singleOrEmpty());
+                GuardTransaction.<Connection, Versioned<T>>start(connection, read).singleOrEmpty());
         return row.flatMap(found -> written(connection, found, change, write)
                 .switchIfEmpty(Mono.defer(() -> conflict(found.version(), mayReadSnapshot, row))));
     }
@@ -139,7 +139,7 @@ public final class VersionedWrite {
             Versioned<T> found,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return Transaction.<Connection, T>start(connection, it -> {
+        return GuardTransaction.<Connection, T>start(connection, it -> {
                     T changed = change.apply(found.value());
                     return Flux.from(write.apply(it, new Versioned<>(found.version(), changed)))
                             .reduce(0L, Long::sum)

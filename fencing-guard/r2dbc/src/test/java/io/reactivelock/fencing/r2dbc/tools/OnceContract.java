@@ -89,7 +89,7 @@ abstract class OnceContract extends ToolScenarios {
     @DisplayName("R1: a restarted attempt can lose its id to a waiting attempt, and then commits nothing")
     void aRestartKeepsOneEffect() {
         insertAccount();
-        SqlOnce<Connection> requests = new SqlOnce<>(R2dbcPool.transactions(pool, PATIENT), name, false);
+        SqlOnce<Connection> requests = new SqlOnce<>(R2dbcPool.runner(pool, PATIENT), name, false);
         CompletableFuture<Void> begun = new CompletableFuture<>();
         Sinks.Empty<Void> mayRestart = Sinks.empty();
         CompletableFuture<String> first = requests.serve(

@@ -34,7 +34,7 @@ final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
     private final transient ConfigurableListableBeanFactory beans;
     private final transient Supplier<FencingGuardOptions> options;
     final transient LateObservers observers = new LateObservers();
-    private transient volatile @Nullable FencedPool pool;
+    private transient volatile @Nullable GuardOfPool pool;
 
     FencedDataSources(ConfigurableListableBeanFactory beans, Supplier<FencingGuardOptions> options) {
         this.beans = beans;
@@ -54,7 +54,7 @@ final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
      *
      * @throws StartupException if no pool is the main one
      */
-    FencedPool create() {
+    GuardOfPool create() {
         List<String> others = new ArrayList<>(names());
         String main = others.stream()
                 .filter(this::isMain)
@@ -80,8 +80,8 @@ final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
     /**
      * @throws StartupException if Spring has created the bean before this post-processor
      */
-    private FencedPool pool() {
-        FencedPool fenced = pool;
+    private GuardOfPool pool() {
+        GuardOfPool fenced = pool;
         if (fenced == null) {
             throw new StartupException(
                     "The DataSource was created too early, or outside this context, so its writes cannot be fenced.",
@@ -100,7 +100,7 @@ final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
         if (!(bean instanceof DataSource source) || !isMain(name)) {
             return bean;
         }
-        pool = new FencedPool(source, options.get().observer(observers));
+        pool = new GuardOfPool(source, options.get().observer(observers));
         ProxyFactory proxy = prepareProxyFactory(bean, name);
         if (!canExtend(bean.getClass())) {
             proxy.setProxyTargetClass(false);

@@ -52,8 +52,8 @@ final class JdbcGuardAutoConfiguration {
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
     @DependsOnDatabaseInitialization
-    FencedPool fencedPool(FencedDataSources sources, FencingGuardProperties properties, ReactiveLockProperties all) {
-        FencedPool pool = sources.create();
+    GuardOfPool fencedPool(FencedDataSources sources, FencingGuardProperties properties, ReactiveLockProperties all) {
+        GuardOfPool pool = sources.create();
         pool.identify();
         // The general setting is ignored if the database has no guard.
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())
@@ -66,7 +66,7 @@ final class JdbcGuardAutoConfiguration {
     /** Supplies the guard to {@code @Locked} methods, which look this bean up by name. */
     @Bean(name = "fencingGuardIfUsed", autowireCandidate = false)
     @ConditionalOnMissingBean(value = FencingGuard.class, name = "fencingGuardIfUsed")
-    Mono<FencingGuard> jdbcGuardIfUsed(FencedPool pool) {
+    Mono<FencingGuard> jdbcGuardIfUsed(GuardOfPool pool) {
         return Mono.fromSupplier(pool::guard);
     }
 
@@ -74,7 +74,7 @@ final class JdbcGuardAutoConfiguration {
     @Bean
     @Lazy
     @Fallback
-    JdbcFencingGuard jdbcFencingGuard(FencedPool pool) {
+    JdbcFencingGuard jdbcFencingGuard(GuardOfPool pool) {
         return pool.requireGuard();
     }
 
@@ -82,7 +82,7 @@ final class JdbcGuardAutoConfiguration {
     @Bean
     @Lazy(false)
     SmartInitializingSingleton jdbcGuardCompletion(
-            FencedPool pool,
+            GuardOfPool pool,
             FencedDataSources sources,
             FencingGuardProperties properties,
             ObjectProvider<FencingGuardObserver> observers) {
@@ -96,10 +96,10 @@ final class JdbcGuardAutoConfiguration {
     }
 
     @Bean
-    SchemaCheck<FencedPool> jdbcGuardSchemaCheck(ConfigurableListableBeanFactory beans) {
+    SchemaCheck<GuardOfPool> jdbcGuardSchemaCheck(ConfigurableListableBeanFactory beans) {
         return new SchemaCheck<>(
                 beans,
-                FencedPool.class,
+                GuardOfPool.class,
                 pool -> SqlSchema.requireForGuard(Mono.justOrEmpty(pool.guard())
                         .doOnNext(JdbcFencingGuard::verifySchema)
                         .then()));

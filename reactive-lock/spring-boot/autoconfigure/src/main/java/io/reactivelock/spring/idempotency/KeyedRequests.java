@@ -74,7 +74,7 @@ final class KeyedRequests {
                 .equalsIgnoreCase("true");
         ConnectionFactory pool = beans.getBean(ConnectionFactory.class);
         SqlOnce<Connection> once = new SqlOnce<>(
-                        R2dbcPool.transactions(pool, Storage.guardOptions(options)), options.consumer(), false)
+                        R2dbcPool.runner(pool, Storage.guardOptions(options)), options.consumer(), false)
                 .maxWait(options.maxWait())
                 .maxResult(Storage.maxResult(options));
         Intake intake = new Intake(

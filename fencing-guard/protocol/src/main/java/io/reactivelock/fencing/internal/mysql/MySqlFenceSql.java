@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A factory of the calls on the table {@code fencing_guard}. Its methods send nothing, and throw immediately for
  * invalid arguments. Pass the errors of a call with a token through {@link MySqlErrors#ofFence}. Immutable.
  */
-final class MySqlFence {
+final class MySqlFenceSql {
     /** The reply of a call that has committed. */
     static final String COMMITTED = "committed";
 
@@ -36,7 +36,7 @@ final class MySqlFence {
     private final int lockSeconds;
     private final int idleSeconds;
 
-    MySqlFence(FencingGuardOptions options) {
+    MySqlFenceSql(FencingGuardOptions options) {
         this.lockSeconds = MySqlArguments.seconds(options.lockTimeout());
         this.idleSeconds = MySqlArguments.seconds(options.idleInTransactionTimeout());
     }
@@ -82,8 +82,8 @@ final class MySqlFence {
     /**
      * Returns the call that begins a guarded transaction. It replies with 1 if the work must run, or else 0, and with
      * the address of the session. End the transaction
-     * with {@link #COMMIT}. After any error but a foreign transaction, send {@link MySqlTransaction#ROLLBACK} and
-     * {@link MySqlTransaction#RESET}.
+     * with {@link #COMMIT}. After any error but a foreign transaction, send {@link MySqlTransactionSql#ROLLBACK} and
+     * {@link MySqlTransactionSql#RESET}.
      *
      * @param operation the id of an operation that must run once, or null
      * @param lease the time after which a later holder may end the idle transaction

@@ -10,14 +10,14 @@ import java.util.List;
  * <p>MySQL ends a transaction silently at DDL and after a deadlock. Auto-commit is therefore off, so that the following
  * statements are not committed, and a savepoint proves at the end that the transaction is still the same. (E5)
  */
-final class MySqlTransaction {
+final class MySqlTransactionSql {
     /** Fails if the transaction has ended. Send it before {@link #COMMIT}. */
     static final String STILL_OPEN = "RELEASE SAVEPOINT fencing_guard";
 
     /** Overrides the session's {@code completion_type}. */
     static final String COMMIT = "COMMIT AND NO CHAIN NO RELEASE";
 
-    /** Also serves a transaction of {@link MySqlFence#begin}. */
+    /** Also serves a transaction of {@link MySqlFenceSql#begin}. */
     static final String ROLLBACK = "ROLLBACK AND NO CHAIN NO RELEASE";
 
     /**
@@ -38,7 +38,7 @@ final class MySqlTransaction {
     static final String RESTORE_WAITS =
             "SET @@session.innodb_lock_wait_timeout = " + SAVED + ", @fencing_guard_tool_wait = NULL";
 
-    private MySqlTransaction() {}
+    private MySqlTransactionSql() {}
 
     /** Returns the statement that sets the lock timeout until {@link #RESTORE_WAITS}. */
     static String limitWaits(Duration timeout) {

@@ -18,11 +18,11 @@ import reactor.core.publisher.Signal;
 import reactor.util.context.Context;
 
 /**
- * One transaction of the guard, from its first statement to its last. {@link Transactions} has the table of outcomes.
+ * One transaction of the guard, from its first statement to its last. {@link CallRunner} has the table of outcomes.
  *
  * @param <C> the driver's type of a connection
  */
-public final class Transaction<C> {
+public final class GuardTransaction<C> {
     private final Form form;
     private final Link<C> link;
     private final Dialect dialect;
@@ -45,13 +45,13 @@ public final class Transaction<C> {
      * @param open begins the transaction, and emits whether the work must run
      */
     public record Form(
-            String what, Function<Transaction<?>, Mono<Boolean>> open, Function<Transaction<?>, Mono<?>> commit) {}
+            String what, Function<GuardTransaction<?>, Mono<Boolean>> open, Function<GuardTransaction<?>, Mono<?>> commit) {}
 
-    Transaction(Form form, Link<C> link, Transactions<C> transactions, Context context) {
+    GuardTransaction(Form form, Link<C> link, CallRunner<C> runner, Context context) {
         this.form = form;
         this.link = link;
-        this.dialect = transactions.dialect();
-        this.fenced = transactions.fenced();
+        this.dialect = runner.dialect();
+        this.fenced = runner.fenced();
         this.context = context;
         this.interrupts = new Interrupts(link);
     }
@@ -134,7 +134,7 @@ public final class Transaction<C> {
         });
     }
 
-    <T> Mono<T> run(Function<Transaction<C>, Mono<T>> body) {
+    <T> Mono<T> run(Function<GuardTransaction<C>, Mono<T>> body) {
         link.cancellation().subscribe(null, cancelled -> interrupts.start());
         return Mono.defer(() -> form.open().apply(this))
                 .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))
@@ -213,7 +213,7 @@ public final class Transaction<C> {
                 .thenReturn(failure)
                 .onErrorResume(e -> Mono.just(notRolledBack(failure, e)))
                 .delayUntil(reported -> interrupts.end())
-                .flatMap(Transaction::fail);
+                .flatMap(GuardTransaction::fail);
     }
 
     private Throwable notRolledBack(Throwable failure, Throwable error) {

@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
  *
  * @param <C> the driver's type of a connection
  */
-public final class LeasedTransaction<C> {
+public final class ApplicationTransaction<C> {
     private final FencedLeases.Chain<C> chain;
     private final @Nullable Object scope;
     private final Link<C> link;
@@ -42,11 +42,11 @@ public final class LeasedTransaction<C> {
     private volatile boolean hasBegun;
     private volatile boolean mayHaveWritten;
 
-    LeasedTransaction(FencedLeases.Chain<C> chain, C connection, @Nullable Object scope) {
+    ApplicationTransaction(FencedLeases.Chain<C> chain, C connection, @Nullable Object scope) {
         this.chain = chain;
         this.scope = scope;
         this.what = "transaction under lock '" + excerpt(FencedLeases.name(chain.leases.firstKey())) + "'";
-        this.link = chain.guard().transactions().ofCaller(connection);
+        this.link = chain.guard().runner().ofCaller(connection);
         this.gate = new Gate(what, link.session(), false);
         this.statements = chain.guard().fences().commitCheck(link, what);
         gate.whenFailed(this::learnFrom);
@@ -210,7 +210,7 @@ public final class LeasedTransaction<C> {
 
     /** Translates the error of a commit if its connection has ended, so that an unknown outcome shows. */
     public Throwable ofCommit(Throwable error) {
-        Dialect dialect = chain.guard().transactions().dialect();
+        Dialect dialect = chain.guard().runner().dialect();
         return dialect.endsConnection(error) ? dialect.ofUser(what, Stage.COMMIT, error) : error;
     }
 
@@ -223,7 +223,7 @@ public final class LeasedTransaction<C> {
     private boolean isMaybeCommitted(Throwable error) {
         return error instanceof FencingGuardException own
                 ? own.isOutcomeUnknown()
-                : chain.guard().transactions().dialect().endsConnection(error);
+                : chain.guard().runner().dialect().endsConnection(error);
     }
 
     /** Revokes the gate, waits for the running requests, and rolls back. After an error, the connection is unusable. */
@@ -233,7 +233,7 @@ public final class LeasedTransaction<C> {
                 .doOnSuccess(rolledBack -> hasBegun = false)
                 .doOnError(e -> link.markUnusable())
                 // The server has rolled back with the session, and Spring would report this error instead of the cause.
-                .onErrorComplete(chain.guard().transactions().dialect()::isLost);
+                .onErrorComplete(chain.guard().runner().dialect()::isLost);
     }
 
     public boolean isUnusable() {

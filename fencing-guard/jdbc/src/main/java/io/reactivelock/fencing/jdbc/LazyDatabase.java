@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** Finds the database behind a pool with the first connection, so that a guard can exist before its server. */
-final class Databases {
+final class LazyDatabase {
     private static final String WHAT = "first call of the guard";
 
     private final DataSource source;
@@ -26,7 +26,7 @@ final class Databases {
     /** Checks the arguments of early calls. It also reads its SQL from the class path, where blocking is allowed. */
     private final Database postgres;
 
-    Databases(DataSource source, FencingGuardOptions options) {
+    LazyDatabase(DataSource source, FencingGuardOptions options) {
         this.source = source;
         this.options = options;
         this.postgres = new Database(Product.POSTGRESQL, new JdbcPool(source, false, options, borrowers));

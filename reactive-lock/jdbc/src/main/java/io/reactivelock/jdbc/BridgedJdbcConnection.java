@@ -28,8 +28,8 @@ import reactor.util.Loggers;
  * timeout limits that call. Aborting it would be faster, but MariaDB's driver then sends a KILL to whichever server has
  * the address by now. (H18)
  */
-final class JdbcSession implements AutoCommitConnection, BridgedConnection {
-    private static final Logger LOG = Loggers.getLogger(JdbcSession.class);
+final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnection {
+    private static final Logger LOG = Loggers.getLogger(BridgedJdbcConnection.class);
 
     /** Leaves time for the sleep of MySQL's listener, and for the interrupt of an abandoned statement. */
     private static final Duration AFTER_REPLY_TIMEOUT = Duration.ofSeconds(2);
@@ -51,7 +51,7 @@ final class JdbcSession implements AutoCommitConnection, BridgedConnection {
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile @Nullable Statement running;
 
-    private JdbcSession(Connection connection, Executor thread, Database database, boolean mayBePooled)
+    private BridgedJdbcConnection(Connection connection, Executor thread, Database database, boolean mayBePooled)
             throws SQLException {
         this.connection = connection;
         this.thread = thread;
@@ -65,14 +65,14 @@ final class JdbcSession implements AutoCommitConnection, BridgedConnection {
     }
 
     /** Connects for each subscriber, which must not cancel. */
-    static Mono<JdbcSession> open(Source source, Database database, Duration replyTimeout) {
+    static Mono<BridgedJdbcConnection> open(Source source, Database database, Duration replyTimeout) {
         return Mono.defer(() -> {
             Executor thread = Threads.serial();
             return Threads.run(thread, () -> {
                 Connection connection = source.open();
                 try {
                     prepare(connection, database, replyTimeout);
-                    return new JdbcSession(connection, thread, database, source.mayBePooled());
+                    return new BridgedJdbcConnection(connection, thread, database, source.mayBePooled());
                 } catch (SQLException | RuntimeException e) {
                     connection.close();
                     throw e;

@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** A bounded cache of the statements that a guard has parsed. Thread-safe. */
-final class MySqlWrites {
+final class MySqlWriteCache {
     /** Enough for hand-written SQL. Further statements are parsed for each call. */
     private static final int MAX_KNOWN = 1_000;
 

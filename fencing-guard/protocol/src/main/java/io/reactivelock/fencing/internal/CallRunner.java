@@ -43,7 +43,7 @@ import reactor.util.context.Context;
  *
  * @param <C> the driver's type of a connection
  */
-public final class Transactions<C> {
+public final class CallRunner<C> {
     /** The number of dead connections and foreign transactions that a call discards before it fails: the default size of a pool. */
     private static final int OTHERS = 10;
 
@@ -54,14 +54,14 @@ public final class Transactions<C> {
     private final ReplyTimeouts timeouts;
     private final Lender<Link<C>> lender;
 
-    public Transactions(SqlPool<C> pool, FencingGuardOptions options) {
+    public CallRunner(SqlPool<C> pool, FencingGuardOptions options) {
         this(pool, options, new FencedLeases<>());
     }
 
     /**
      * @param fenced the leases that each commit of a user's work must check
      */
-    public Transactions(SqlPool<C> pool, FencingGuardOptions options, FencedLeases<C> fenced) {
+    public CallRunner(SqlPool<C> pool, FencingGuardOptions options, FencedLeases<C> fenced) {
         this.pool = pool;
         this.fenced = fenced;
         this.options = Objects.requireNonNull(options, "options");
@@ -127,9 +127,9 @@ public final class Transactions<C> {
     }
 
     /** Begins a transaction, runs the body unless the form skips it, and commits. A cancel stops only lent work. */
-    public <T> Mono<T> run(Transaction.Form form, Function<Transaction<C>, Mono<T>> body) {
+    public <T> Mono<T> run(GuardTransaction.Form form, Function<GuardTransaction<C>, Mono<T>> body) {
         return Mono.deferContextual(context ->
-                borrow(form.what(), link -> new Transaction<>(form, link, this, Context.of(context)).run(body)));
+                borrow(form.what(), link -> new GuardTransaction<>(form, link, this, Context.of(context)).run(body)));
     }
 
     /** Runs a tool's own statements in a caller's transaction. */
@@ -172,7 +172,7 @@ public final class Transactions<C> {
                             return Mono.error(link.foreignTransaction());
                         }
                         Throwable error = end.getThrowable();
-                        return error == null ? Mono.justOrEmpty(end.get()) : Transaction.fail(explain.apply(error));
+                        return error == null ? Mono.justOrEmpty(end.get()) : GuardTransaction.fail(explain.apply(error));
                     });
         });
     }
@@ -201,7 +201,7 @@ public final class Transactions<C> {
                 return Mono.error(
                         cause == null ? FenceErrors.noConnection(what, options) : dialect.ofConnecting(what, cause));
             }
-            return Transaction.fail(error);
+            return GuardTransaction.fail(error);
         });
     }
 

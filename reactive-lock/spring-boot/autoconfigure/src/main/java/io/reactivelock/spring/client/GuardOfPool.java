@@ -10,8 +10,8 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** The application's pool with its guard. A database that no guard knows, such as H2 in a test, stays unfenced. */
-final class FencedPool {
-    private static final Logger LOG = Loggers.getLogger(FencedPool.class);
+final class GuardOfPool {
+    private static final Logger LOG = Loggers.getLogger(GuardOfPool.class);
 
     private final DataSource pool;
     private final JdbcFencingGuard guard;
@@ -19,7 +19,7 @@ final class FencedPool {
 
     private record Product(String name, boolean hasGuard) {}
 
-    FencedPool(DataSource pool, FencingGuardOptions options) {
+    GuardOfPool(DataSource pool, FencingGuardOptions options) {
         this.pool = pool;
         this.guard = JdbcFencingGuard.create(pool, options);
     }
