@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal;
 
+import java.util.function.BiFunction;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
@@ -46,8 +47,9 @@ public interface Fences {
     /** Returns the form of a guarded transaction, which records the operation unless it is null. */
     GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation);
 
-    /** Returns the form of a guarded transaction that also advances the fence, or null if a separate advance is due. */
-    GuardTransaction.@Nullable Form advancingWrite(String resource, FencingToken token);
+    /** Returns the forms of guarded transactions that also advance the fence, or null if a separate advance is due. */
+    @Nullable
+    BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites();
 
     /** Returns the statements for one transaction of the application. */
     CommitCheck commitCheck(Link<?> callers, String what);

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal;
 
+import java.util.function.BiFunction;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.GuardObservation;
@@ -20,6 +21,25 @@ import reactor.util.context.ContextView;
 /**
  * The guard on any driver and database. It rejects a call that would wait for itself, and reports to the observer.
  * {@code R2dbcFencingGuard} describes the methods. Invalid arguments throw.
+ *
+ * <p>A holder must advance the fence before it reads, or it could miss a late write of its predecessor. (E2) The advance
+ * takes the first of these routes that applies:
+ *
+ * <pre>{@code
+ * route            when                                          its commit           remembered by
+ * ---------------  --------------------------------------------  -------------------  ---------------------
+ * with the grant   withLock, if the lock backend uses the same   that of the grant    Lease.hasAdvanced
+ *                  pool and finds the fence free
+ * in the write     lockAndWrite, if advancesInWrite()            that of the work     nobody
+ * at the first     a thread holds a lease, and uses a fenced     its own, on the      the JDBC guard
+ * JDBC statement   DataSource                                    same connection
+ * alone            withLock, advance, and the JDBC guard's write its own              the JDBC guard, if it
+ *                                                                                     has sent the advance
+ * inside a check   check or write meets a token above the fence  that of the caller   nobody
+ * }</pre>
+ *
+ * <p>{@link FencedLeases} has another job: it lists the leases under which the application's own writes are checked.
+ * Each route with a commit before the work adds its lease there, through {@link #fenced}.
  *
  * @param <C> the driver's type of a connection
  */
@@ -105,15 +125,25 @@ public final class SqlGuard<C> {
         return write(fences.write(resource, token, operation), resource, token, work);
     }
 
+    /** Tells whether {@link #advanceAndWrite} needs only one commit. */
+    public boolean advancesInWrite() {
+        return advancingWrites() != null;
+    }
+
+    /** The application's own writes under a lease commit by themselves, so they need a committed advance. */
+    private @Nullable BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites() {
+        return runner.fenced().isUsed() ? null : fences.advancingWrites();
+    }
+
     /** Advances the fence and runs the work in a guarded transaction, with one commit where that is safe. (E2) */
     public <T> Mono<T> advanceAndWrite(
             GrantRetry grant, FencingToken token, Function<? super C, ? extends Publisher<? extends T>> work) {
         String resource = grant.request().name();
-        // the application's own writes under this lease commit by themselves, so they need a committed advance
-        GuardTransaction.Form form = runner.fenced().isUsed() ? null : fences.advancingWrite(resource, token);
-        if (form == null) {
+        BiFunction<String, FencingToken, GuardTransaction.Form> forms = advancingWrites();
+        if (forms == null) {
             return advance(resource, token).onErrorMap(grant::advanceFailed).then(write(resource, token, null, work));
         }
+        GuardTransaction.Form form = forms.apply(resource, token);
         return Mono.defer(() -> {
             AtomicBoolean hasBegun = new AtomicBoolean();
             return this.<T>write(form, resource, token, connection -> {

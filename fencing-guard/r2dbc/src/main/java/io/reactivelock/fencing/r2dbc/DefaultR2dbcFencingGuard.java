@@ -68,21 +68,24 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
             Function<? super Connection, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(locks, "locks");
         Objects.requireNonNull(work, "work");
-        return grant(locks, GrantRetry.first(request, options), work);
+        GrantRetry first = GrantRetry.first(request, options);
+        // only withLock lets a backend in the same database advance the fence with the grant
+        return Mono.defer(() -> guard.advancesInWrite()
+                ? grant(locks, first, work)
+                : withLock(locks, request, lease -> write(lease.name(), lease.token(), whileValid(lease, work))));
     }
 
     private <T> Mono<T> grant(
             LockClient locks, GrantRetry grant, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         return locks.<T>withLock(
-                        grant.request(),
-                        lease -> guard.<T>advanceAndWrite(
-                                grant,
-                                lease.token(),
-                                // the lease can end during the wait for the fence
-                                connection -> lease.isValid()
-                                        ? work.apply(connection)
-                                        : lease.failIfLost().then(Mono.empty())))
+                        grant.request(), lease -> guard.<T>advanceAndWrite(grant, lease.token(), whileValid(lease, work)))
                 .onErrorResume(error -> grant.failed(error, next -> grant(locks, next, work), Mono::error));
+    }
+
+    /** Starts no work on a lease that has ended during the wait for the fence. */
+    private static <T> Function<Connection, Publisher<? extends T>> whileValid(
+            Lease lease, Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        return connection -> lease.isValid() ? work.apply(connection) : lease.failIfLost().then(Mono.empty());
     }
 
     /** Records the lease, because a backend in the same database can have advanced it with the grant. */

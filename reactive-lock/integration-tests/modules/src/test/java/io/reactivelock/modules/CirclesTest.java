@@ -48,6 +48,17 @@ class CirclesTest {
         assertThat(Circles.of(CORE)).containsExactlyInAnyOrderElementsOf(ALLOWED.keySet());
     }
 
+    /**
+     * The protocol's one cycle joins the two kinds of transaction: the guard's own commit checks the application's
+     * leases too. A dialect is in no cycle with the rules.
+     */
+    @Test
+    void theProtocolHasNoCycleOfMoreThanElevenClasses() {
+        assertThat(Circles.of(PublishedJars.classesOf("fencing-guard-protocol")))
+                .isNotEmpty()
+                .allSatisfy(cycle -> assertThat(cycle).hasSizeLessThanOrEqualTo(11));
+    }
+
     /** Such an interface would hide a cycle from the test above. */
     @Test
     void noHiddenInterfaceHasASingleImplementation() {

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
+import java.util.function.BiFunction;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.CommitCheck;
 import io.reactivelock.fencing.internal.Fences;
@@ -181,7 +182,7 @@ final class MySqlFences implements Fences {
 
     /** Only a separate advance ends the session of a paused holder. (E13) */
     @Override
-    public GuardTransaction.@Nullable Form advancingWrite(String resource, FencingToken token) {
+    public @Nullable BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites() {
         return null;
     }
 

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal.postgresql;
 
+import java.util.function.BiFunction;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.CommitCheck;
 import io.reactivelock.fencing.internal.Fences;
@@ -170,9 +171,13 @@ final class PostgresFences implements Fences {
                 PostgresFence.commit());
     }
 
-    /** A new fence and a snapshot above READ COMMITTED need a committed advance, and one more round trip. (E2) */
     @Override
-    public GuardTransaction.Form advancingWrite(String resource, FencingToken token) {
+    public BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites() {
+        return this::advancingWrite;
+    }
+
+    /** A new fence and a snapshot above READ COMMITTED need a committed advance, and one more round trip. (E2) */
+    private GuardTransaction.Form advancingWrite(String resource, FencingToken token) {
         FenceCall enter = fence.tryEnter(resource, token);
         Function<GuardTransaction<?>, Mono<Reply>> apart = transaction -> {
             Mono<Reply> advance = transaction.link().send("ROLLBACK; " + advanceAsText(Map.of(resource, token)));

@@ -4,6 +4,14 @@ import static io.reactivelock.spring.client.StartFailures.find;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import reactor.core.publisher.Flux;
+import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Option;
+import io.r2dbc.spi.ConnectionFactoryOptions;
+import io.r2dbc.spi.ConnectionFactories;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
@@ -36,6 +44,15 @@ import reactor.core.publisher.Mono;
 class PostgresLockBeanTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest ITEM = LockRequest.of("item:1").waitTime(PATIENCE);
+
+    /** Lets each transaction that changes a lock, a fence or a sale leave its id behind. */
+    private static final String RECORD_COMMITS = """
+            CREATE TABLE commits (id text);
+            CREATE FUNCTION record_commit() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT
+                AS 'BEGIN INSERT INTO commits VALUES (pg_current_xact_id()); RETURN NULL; END';
+            CREATE TRIGGER record AFTER INSERT OR UPDATE ON reactive_lock FOR EACH ROW EXECUTE FUNCTION record_commit();
+            CREATE TRIGGER record AFTER UPDATE ON fencing_guard FOR EACH ROW EXECUTE FUNCTION record_commit();
+            CREATE TRIGGER record AFTER INSERT ON sale FOR EACH ROW EXECUTE FUNCTION record_commit()""";
 
     private final String schema = "t" + UUID.randomUUID().toString().replace("-", "");
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
@@ -146,6 +163,40 @@ class PostgresLockBeanTest {
                                         lease -> Mono.just(lease.hasAdvanced(context.getBean(ConnectionFactory.class))))
                                 .block(PATIENCE))
                         .isTrue());
+    }
+
+    @ParameterizedTest(name = "in Spring: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("E2: need three commits for lockAndWrite: the grant, the work and the release")
+    void needThreeCommitsForLockAndWrite(boolean isInSpring) {
+        unprepared()
+                .withConfiguration(AutoConfigurations.of(FencingGuardAutoConfiguration.class))
+                .withPropertyValues(
+                        "reactive-lock.postgresql.initialize-schema=always",
+                        "reactive-lock.fencing.initialize-schema=always")
+                .run(context -> {
+                    DatabaseClient database = DatabaseClient.create(context.getBean(ConnectionFactory.class));
+                    R2dbcFencingGuard guard = isInSpring
+                            ? context.getBean(R2dbcFencingGuard.class)
+                            : R2dbcFencingGuard.create(ConnectionFactories.get(
+                                    ConnectionFactoryOptions.parse(PostgresServer.shared().r2dbcUrl())
+                                            .mutate()
+                                            .option(Option.valueOf("schema"), schema)
+                                            .build()));
+                    Mono<Long> sale = guard.lockAndWrite(context.getBean(LockClient.class), ITEM, connection -> Flux.from(
+                                    connection.createStatement("INSERT INTO sale VALUES (1)").execute())
+                            .flatMap(Result::getRowsUpdated));
+                    database.sql("CREATE TABLE sale (units int)").then().then(sale).block(PATIENCE);
+                    database.sql(RECORD_COMMITS).then().block(PATIENCE);
+
+                    assertThat(sale.block(PATIENCE)).isOne();
+
+                    assertThat(database.sql("SELECT count(DISTINCT id) FROM commits")
+                                    .mapValue(Long.class)
+                                    .one()
+                                    .block(PATIENCE))
+                            .isEqualTo(3);
+                });
     }
 
     @Test
