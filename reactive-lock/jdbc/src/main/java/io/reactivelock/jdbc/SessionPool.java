@@ -80,7 +80,8 @@ final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory>
         }
     }
 
-    private record Lent(PooledRef<BridgedJdbcConnection> loan) implements AutoCommitConnection, Wrapped<BridgedJdbcConnection> {
+    private record Lent(PooledRef<BridgedJdbcConnection> loan)
+            implements AutoCommitConnection, Wrapped<BridgedJdbcConnection> {
         @Override
         public BridgedJdbcConnection unwrap() {
             return loan.poolable();

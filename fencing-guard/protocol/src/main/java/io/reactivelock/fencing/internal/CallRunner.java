@@ -172,7 +172,9 @@ public final class CallRunner<C> {
                             return Mono.error(link.foreignTransaction());
                         }
                         Throwable error = end.getThrowable();
-                        return error == null ? Mono.justOrEmpty(end.get()) : GuardTransaction.fail(explain.apply(error));
+                        return error == null
+                                ? Mono.justOrEmpty(end.get())
+                                : GuardTransaction.fail(explain.apply(error));
                     });
         });
     }

@@ -45,7 +45,9 @@ public final class GuardTransaction<C> {
      * @param open begins the transaction, and emits whether the work must run
      */
     public record Form(
-            String what, Function<GuardTransaction<?>, Mono<Boolean>> open, Function<GuardTransaction<?>, Mono<?>> commit) {}
+            String what,
+            Function<GuardTransaction<?>, Mono<Boolean>> open,
+            Function<GuardTransaction<?>, Mono<?>> commit) {}
 
     GuardTransaction(Form form, Link<C> link, CallRunner<C> runner, Context context) {
         this.form = form;

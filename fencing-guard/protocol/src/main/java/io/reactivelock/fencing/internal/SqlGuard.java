@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.internal;
 
-import java.util.function.BiFunction;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.GuardObservation;
@@ -12,6 +11,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;

@@ -77,8 +77,7 @@ public final class SqlOnce<C> {
     public <T> Mono<T> run(C callers, String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return runner
-                .inCallers(callers, id.what(), id::begin)
+        return runner.inCallers(callers, id.what(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(callers, work) : Mono.empty());
     }
@@ -98,8 +97,7 @@ public final class SqlOnce<C> {
     public Mono<String> remember(C callers, String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return runner
-                .inCallers(callers, id.what(), id::begin)
+        return runner.inCallers(callers, id.what(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst()
                         ? GuardTransaction.<C, String>firstValue(callers, work)
@@ -167,7 +165,8 @@ public final class SqlOnce<C> {
                 .reduce(0L, Long::sum);
     }
 
-    private <T> Mono<T> lend(GuardTransaction<C> transaction, Function<? super C, ? extends Publisher<? extends T>> work) {
+    private <T> Mono<T> lend(
+            GuardTransaction<C> transaction, Function<? super C, ? extends Publisher<? extends T>> work) {
         if (explainsLoss) {
             transaction.explainLoss();
         }
@@ -191,8 +190,7 @@ public final class SqlOnce<C> {
                     transaction ->
                             id.open(transaction, level).doOnNext(start::set).thenReturn(true),
                     runner.dialect().unfenced(id.what(), level).commit());
-            return runner
-                    .run(form, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
+            return runner.run(form, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
                     .onErrorResume(
                             e -> start.get() == null && repeats > 0 && operations.isOvertaken(e),
                             e -> inOwn(id, level, work, repeats - 1));

@@ -78,14 +78,16 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     private <T> Mono<T> grant(
             LockClient locks, GrantRetry grant, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         return locks.<T>withLock(
-                        grant.request(), lease -> guard.<T>advanceAndWrite(grant, lease.token(), whileValid(lease, work)))
+                        grant.request(),
+                        lease -> guard.<T>advanceAndWrite(grant, lease.token(), whileValid(lease, work)))
                 .onErrorResume(error -> grant.failed(error, next -> grant(locks, next, work), Mono::error));
     }
 
     /** Starts no work on a lease that has ended during the wait for the fence. */
     private static <T> Function<Connection, Publisher<? extends T>> whileValid(
             Lease lease, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return connection -> lease.isValid() ? work.apply(connection) : lease.failIfLost().then(Mono.empty());
+        return connection ->
+                lease.isValid() ? work.apply(connection) : lease.failIfLost().then(Mono.empty());
     }
 
     /** Records the lease, because a backend in the same database can have advanced it with the grant. */

@@ -2,10 +2,10 @@ package io.reactivelock.fencing.internal.mysql;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.mysql.internal.MySqlSchema;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;

@@ -1,14 +1,13 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import java.util.function.BiFunction;
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.CommitCheck;
 import io.reactivelock.fencing.internal.Fences;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -74,8 +74,7 @@ final class MySqlFences implements Fences {
     @Override
     public Call<Void> advance(String resource, FencingToken token) {
         FenceCall call = fence.advance(resource, token);
-        return new Call<>(
-                call.what(), runner.procedures(call.what(), link -> advance(link, resource, token, call)));
+        return new Call<>(call.what(), runner.procedures(call.what(), link -> advance(link, resource, token, call)));
     }
 
     /** A cancel takes effect after the running statement. */
@@ -211,8 +210,7 @@ final class MySqlFences implements Fences {
     }
 
     private Duration lease(ContextView context, FencingToken token) {
-        return KeepAlive.of(leases, context, List.of(token), runner.options())
-                .limit(runner.options());
+        return KeepAlive.of(leases, context, List.of(token), runner.options()).limit(runner.options());
     }
 
     /** Sorts by name, so that all callers lock the fences in the same order. (E15) */

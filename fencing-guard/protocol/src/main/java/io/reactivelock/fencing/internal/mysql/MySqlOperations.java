@@ -2,12 +2,12 @@ package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.PostgresFence;

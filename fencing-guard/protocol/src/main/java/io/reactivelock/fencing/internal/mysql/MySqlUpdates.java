@@ -1,11 +1,11 @@
 package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -59,8 +59,7 @@ final class MySqlUpdates {
             if (call == null || !values.isRepeatable()) {
                 return inTransaction;
             }
-            return runner
-                    .ofUser(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
+            return runner.ofUser(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
                     .onErrorReturn(errors::needsTransaction, 0L)
                     .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
         });

@@ -16,7 +16,8 @@ public final class MySqlWaits {
 
     /** Runs a user's statement after the setting's reply, because a driver may prepare it and misread that reply. */
     public static <T> Mono<T> inTurn(Link<?> link, Duration timeout, Mono<T> statement) {
-        return restoring(link, link.send(MySqlTransactionSql.limitWaits(timeout)).then(statement));
+        return restoring(
+                link, link.send(MySqlTransactionSql.limitWaits(timeout)).then(statement));
     }
 
     /** A cancel queues the restoration at once, ahead of the caller's next statement. */

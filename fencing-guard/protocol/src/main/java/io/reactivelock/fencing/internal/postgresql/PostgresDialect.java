@@ -1,8 +1,10 @@
 package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Dialect;
 import io.reactivelock.fencing.internal.Fences;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
@@ -13,8 +15,6 @@ import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.StatementText;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;

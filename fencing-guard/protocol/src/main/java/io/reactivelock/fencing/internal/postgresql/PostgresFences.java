@@ -1,16 +1,15 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import java.util.function.BiFunction;
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.CommitCheck;
 import io.reactivelock.fencing.internal.Fences;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.BulkAdvance;
 import io.reactivelock.fencing.postgresql.FenceCall;
@@ -23,6 +22,7 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

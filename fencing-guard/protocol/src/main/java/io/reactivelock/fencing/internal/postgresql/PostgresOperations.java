@@ -1,12 +1,12 @@
 package io.reactivelock.fencing.internal.postgresql;
 
+import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;

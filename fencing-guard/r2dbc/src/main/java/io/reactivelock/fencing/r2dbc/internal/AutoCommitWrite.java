@@ -2,8 +2,8 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
-import io.reactivelock.fencing.internal.Handle;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
+import io.reactivelock.fencing.internal.Handle;
 import io.reactivelock.fencing.internal.UserStatement;
 import java.lang.reflect.Method;
 import java.util.ArrayDeque;
@@ -163,7 +163,8 @@ final class AutoCommitWrite extends Handle {
         }));
     }
 
-    private static Flux<Object> gated(Object owner, Publisher<?> request, ApplicationTransaction<Connection> transaction) {
+    private static Flux<Object> gated(
+            Object owner, Publisher<?> request, ApplicationTransaction<Connection> transaction) {
         return R2dbcHandle.gated(owner, Flux.from(request).doOnError(transaction.gate()::doom), transaction, false);
     }
 

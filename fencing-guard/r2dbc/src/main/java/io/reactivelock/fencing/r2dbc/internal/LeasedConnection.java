@@ -5,9 +5,9 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
@@ -221,7 +221,8 @@ final class LeasedConnection {
      *
      * @param body completes when it has subscribed to its last request
      */
-    Mono<Void> inOwnTransaction(UserStatement statement, Function<ApplicationTransaction<Connection>, Mono<Void>> body) {
+    Mono<Void> inOwnTransaction(
+            UserStatement statement, Function<ApplicationTransaction<Connection>, Mono<Void>> body) {
         return admittedInTurn(current, () -> {
             ApplicationTransaction<Connection> own = chain.on(real, scope);
             autoCommitWrites.incrementAndGet();

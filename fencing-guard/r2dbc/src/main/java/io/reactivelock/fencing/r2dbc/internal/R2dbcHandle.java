@@ -5,9 +5,9 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.Wrapped;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.Handle;
-import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.sql.internal.PooledConnections;
@@ -82,7 +82,8 @@ final class R2dbcHandle extends Handle {
     }
 
     /** Returns a request of a driver's object that passes the gate of an application's transaction. */
-    static Flux<Object> gated(Object owner, Publisher<?> request, ApplicationTransaction<?> transaction, boolean isSeries) {
+    static Flux<Object> gated(
+            Object owner, Publisher<?> request, ApplicationTransaction<?> transaction, boolean isSeries) {
         R2dbcHandle handle = new R2dbcHandle(owner, transaction.gate(), transaction.session(), null);
         handle.isSeries = isSeries;
         return new GatedRequest(request, handle);

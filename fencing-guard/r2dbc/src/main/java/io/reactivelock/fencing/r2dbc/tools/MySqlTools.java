@@ -23,9 +23,7 @@ record MySqlTools(CallRunner<Connection> runner) implements Tools {
     @Override
     public <T> Mono<T> lockRows(Connection connection, String what, Mono<T> select) {
         return Mono.defer(() -> MySqlWaits.inTurn(
-                        runner.join(connection, what),
-                        runner.options().lockTimeout(),
-                        select))
+                        runner.join(connection, what), runner.options().lockTimeout(), select))
                 .onErrorMap(e -> isOfRowFunction(e) ? e : runner.explain(what, e));
     }
 

@@ -127,8 +127,8 @@ public final class VersionedWrite {
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
         // calls the function again after a conflict, because r2dbc-mariadb forgets the parameters of an executed
         // statement
-        Mono<Versioned<T>> row = Mono.defer(() ->
-                GuardTransaction.<Connection, Versioned<T>>start(connection, read).singleOrEmpty());
+        Mono<Versioned<T>> row = Mono.defer(() -> GuardTransaction.<Connection, Versioned<T>>start(connection, read)
+                .singleOrEmpty());
         return row.flatMap(found -> written(connection, found, change, write)
                 .switchIfEmpty(Mono.defer(() -> conflict(found.version(), mayReadSnapshot, row))));
     }

@@ -4,21 +4,18 @@ import static io.reactivelock.spring.client.StartFailures.find;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import reactor.core.publisher.Flux;
-import io.r2dbc.spi.Result;
-import io.r2dbc.spi.Option;
-import io.r2dbc.spi.ConnectionFactoryOptions;
 import io.r2dbc.spi.ConnectionFactories;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryOptions;
+import io.r2dbc.spi.Option;
+import io.r2dbc.spi.Result;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -31,6 +28,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
@@ -38,6 +37,7 @@ import org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.r2dbc.core.DatabaseClient;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 @DisplayName("Locks in the application's PostgreSQL")
@@ -178,15 +178,22 @@ class PostgresLockBeanTest {
                     DatabaseClient database = DatabaseClient.create(context.getBean(ConnectionFactory.class));
                     R2dbcFencingGuard guard = isInSpring
                             ? context.getBean(R2dbcFencingGuard.class)
-                            : R2dbcFencingGuard.create(ConnectionFactories.get(
-                                    ConnectionFactoryOptions.parse(PostgresServer.shared().r2dbcUrl())
-                                            .mutate()
-                                            .option(Option.valueOf("schema"), schema)
-                                            .build()));
-                    Mono<Long> sale = guard.lockAndWrite(context.getBean(LockClient.class), ITEM, connection -> Flux.from(
-                                    connection.createStatement("INSERT INTO sale VALUES (1)").execute())
-                            .flatMap(Result::getRowsUpdated));
-                    database.sql("CREATE TABLE sale (units int)").then().then(sale).block(PATIENCE);
+                            : R2dbcFencingGuard.create(ConnectionFactories.get(ConnectionFactoryOptions.parse(
+                                            PostgresServer.shared().r2dbcUrl())
+                                    .mutate()
+                                    .option(Option.valueOf("schema"), schema)
+                                    .build()));
+                    Mono<Long> sale = guard.lockAndWrite(
+                            context.getBean(LockClient.class),
+                            ITEM,
+                            connection -> Flux.from(connection
+                                            .createStatement("INSERT INTO sale VALUES (1)")
+                                            .execute())
+                                    .flatMap(Result::getRowsUpdated));
+                    database.sql("CREATE TABLE sale (units int)")
+                            .then()
+                            .then(sale)
+                            .block(PATIENCE);
                     database.sql(RECORD_COMMITS).then().block(PATIENCE);
 
                     assertThat(sale.block(PATIENCE)).isOne();
