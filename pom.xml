@@ -530,6 +530,16 @@
         <version>7.1.0</version>
       </dependency>
       <dependency>
+        <groupId>org.apache.tomcat</groupId>
+        <artifactId>tomcat-jdbc</artifactId>
+        <version>11.0.30</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-dbcp2</artifactId>
+        <version>2.14.0</version>
+      </dependency>
+      <dependency>
         <groupId>net.javacrumbs.shedlock</groupId>
         <artifactId>shedlock-core</artifactId>
         <version>${shedlock.version}</version>

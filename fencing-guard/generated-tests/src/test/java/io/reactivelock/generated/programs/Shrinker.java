@@ -1,9 +1,9 @@
 package io.reactivelock.generated.programs;
 
+import io.reactivelock.generated.Reduction;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -15,12 +15,13 @@ final class Shrinker {
     private Shrinker() {}
 
     static Program shrink(Program failing, Predicate<Program> fails) {
-        Optional<Program> smaller = smaller(failing.work()).stream()
-                .sorted(Comparator.comparingInt(Step::size))
-                .map(failing::with)
-                .filter(candidate -> IntStream.range(0, TRIALS).anyMatch(trial -> fails.test(candidate)))
-                .findFirst();
-        return smaller.map(program -> shrink(program, fails)).orElse(failing);
+        return Reduction.simplest(
+                failing,
+                program -> smaller(program.work()).stream()
+                        .sorted(Comparator.comparingInt(Step::size))
+                        .map(program::with)
+                        .toList(),
+                candidate -> IntStream.range(0, TRIALS).anyMatch(trial -> fails.test(candidate)));
     }
 
     private static List<Step> smaller(Step step) {

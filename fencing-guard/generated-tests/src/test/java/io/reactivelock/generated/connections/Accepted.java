@@ -1,0 +1,49 @@
+package io.reactivelock.generated.connections;
+
+/** The differences between a fenced connection and a bare one that no design avoids. The manual prints this list. */
+enum Accepted {
+    UNCHECKED_QUERY(
+            Effect.UNCHECKED,
+            "A plain `SELECT` in auto-commit is sent unchecked. Only an enforced table stops a view that writes.",
+            "A check would triple the round trips of every read."),
+    UNWRAPPED_OBJECT(
+            Effect.UNCHECKED,
+            "An unwrapped object of the driver writes unchecked in auto-commit. Only an enforced table stops it.",
+            "The guard sees neither the call nor its commit."),
+    STATEMENT_BEHIND_AN_END(
+            Effect.REFUSED,
+            "On PostgreSQL, a text with a statement behind a `COMMIT` or `ROLLBACK` is refused.",
+            "That statement would commit in a transaction of its own, which no check can reach."),
+    LOCK_TABLES(
+            Effect.REFUSED,
+            "On MySQL and MariaDB, `LOCK TABLES` is refused before it is sent.",
+            "A session with locked tables cannot read the fence."),
+    COMMITTING_PROCEDURE(
+            Effect.REFUSED,
+            "A procedure that commits is refused where its session cannot enter the resource, as behind a pooler.",
+            "Its later transactions would run without a check."),
+    OPEN_AT_CLOSE(
+            Effect.ROLLED_BACK,
+            "A transaction that is open at `close()` is rolled back, also if the pool would keep it.",
+            "The next borrower would commit it without a check.");
+
+    /** The way in which the contract lets a call differ. */
+    enum Effect {
+        /** A stale holder's call may write, if its connection is in auto-commit. */
+        UNCHECKED,
+        /** The guard may refuse a valid holder's call. The other calls then behave as if it had not been made. */
+        REFUSED,
+        /** A valid holder's connection may return without the transaction that a bare one keeps. */
+        ROLLED_BACK
+    }
+
+    final Effect effect;
+    final String difference;
+    final String reason;
+
+    Accepted(Effect effect, String difference, String reason) {
+        this.effect = effect;
+        this.difference = difference;
+        this.reason = reason;
+    }
+}

@@ -1,0 +1,45 @@
+package io.reactivelock.generated.connections;
+
+import java.util.Set;
+
+/**
+ * One word of a vocabulary.
+ *
+ * @param accepted the difference that this call may meet, or null
+ * @param <S> the vocabulary's kind of connection
+ */
+record Call<S>(Topic topic, String name, Set<Trait> traits, Accepted accepted, Action<S> action) {
+    /** The calls of the driver. Each value that the program sees goes to {@link Side#see}. */
+    interface Action<S> {
+        void run(S side) throws Exception;
+    }
+
+    enum Trait {
+        /** The call can make the other connection wait, so it needs a sequence without one. */
+        ALONE,
+        /** The call turns auto-commit off. */
+        MANUAL,
+        /** The call turns auto-commit on. */
+        AUTOMATIC,
+        /** The call is the usual start of a transaction. */
+        BEGINS,
+        /** The call is the usual end of a transaction. */
+        COMMITS
+    }
+
+    static <S> Call<S> of(Topic topic, String name, Action<S> action, Trait... traits) {
+        return new Call<>(topic, name, Set.of(traits), null, action);
+    }
+
+    Call<S> meeting(Accepted difference) {
+        return new Call<>(topic, name, traits, difference, action);
+    }
+
+    boolean has(Trait trait) {
+        return traits.contains(trait);
+    }
+
+    boolean mayBe(Accepted.Effect effect) {
+        return accepted != null && accepted.effect == effect;
+    }
+}

@@ -1,0 +1,59 @@
+package io.reactivelock.generated.connections;
+
+import io.reactivelock.generated.Pair;
+import io.reactivelock.generated.Server;
+import io.reactivelock.testservers.MySqlExtension;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.PostgresExtension;
+import java.util.List;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The contract on each JDBC driver. */
+class JdbcConnectionsTest {
+    @Nested
+    class OnPostgres extends OnDriver {
+        @RegisterExtension
+        static final PostgresExtension SERVER = new PostgresExtension();
+
+        OnPostgres() {
+            super(new Pair(Server.POSTGRESQL, "postgresql"));
+        }
+    }
+
+    @Nested
+    class OnMariaDb extends OnDriver {
+        @RegisterExtension
+        static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
+
+        OnMariaDb() {
+            super(new Pair(Server.MARIADB, "mariadb-java-client"));
+        }
+    }
+
+    @Nested
+    class OnMySql extends OnDriver {
+        @RegisterExtension
+        static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);
+
+        OnMySql() {
+            super(new Pair(Server.MYSQL, "mysql-connector-j"));
+        }
+    }
+
+    abstract static class OnDriver extends ConnectionContract<JdbcSide> {
+        OnDriver(Pair pair) {
+            super(pair, JdbcCalls::vocabulary);
+        }
+
+        @Override
+        List<String> slowExport() {
+            return List.of(
+                    "setAutoCommit(false)",
+                    "executeUpdate with parameters",
+                    "open cursor SELECT abs(n) FROM item_# ORDER BY id",
+                    "read the rest of the cursor",
+                    "commit()");
+        }
+    }
+}

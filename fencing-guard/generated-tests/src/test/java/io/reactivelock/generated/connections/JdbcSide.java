@@ -1,0 +1,110 @@
+package io.reactivelock.generated.connections;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.util.StringJoiner;
+
+/** A JDBC connection, and the objects that a program keeps between its calls. */
+final class JdbcSide extends Side {
+    final Connection connection;
+    private final int fetchSize;
+    Savepoint savepoint;
+    Statement kept;
+    private Object unwrapped;
+    private Statement reader;
+    private ResultSet cursor;
+
+    JdbcSide(int number, Connection connection, int fetchSize) {
+        super(number);
+        this.connection = connection;
+        this.fetchSize = fetchSize;
+    }
+
+    /** Unwraps once, so that later calls use an object that the guard has handed out in an earlier transaction. */
+    <T> T unwrapped(Class<T> type) throws SQLException {
+        if (unwrapped == null) {
+            unwrapped = connection.unwrap(type);
+        }
+        return type.cast(unwrapped);
+    }
+
+    /** Reads the warnings and every result of an executed statement. */
+    void seeResults(Statement statement, boolean startsWithRows) throws SQLException {
+        boolean hasRows = startsWithRows;
+        while (hasRows || statement.getUpdateCount() != -1) {
+            if (hasRows) {
+                seeRows(statement.getResultSet());
+            } else {
+                see("count " + statement.getUpdateCount());
+            }
+            hasRows = statement.getMoreResults();
+        }
+        seeWarnings(statement.getWarnings());
+    }
+
+    void seeRows(ResultSet rows) throws SQLException {
+        try (rows) {
+            while (rows.next()) {
+                seeRow(rows);
+            }
+        }
+    }
+
+    private void seeRow(ResultSet rows) throws SQLException {
+        StringJoiner row = new StringJoiner("|");
+        for (int column = 1; column <= rows.getMetaData().getColumnCount(); column++) {
+            row.add(rows.getString(column));
+        }
+        see(row);
+    }
+
+    void seeWarnings(SQLWarning first) {
+        for (SQLWarning warning = first; warning != null; warning = warning.getNextWarning()) {
+            warn(warning.getSQLState(), warning.getErrorCode());
+        }
+    }
+
+    /** Reads the first row of a query, and leaves the others for later calls. */
+    void openCursor(String template) throws SQLException {
+        closeCursor();
+        reader = connection.createStatement();
+        reader.setFetchSize(fetchSize);
+        cursor = reader.executeQuery(sql(template));
+        see(reader.getFetchSize());
+        readCursor(1);
+    }
+
+    void readCursor(int most) throws SQLException {
+        for (int row = 0; cursor != null && row < most && cursor.next(); row++) {
+            seeRow(cursor);
+        }
+    }
+
+    void closeCursor() throws SQLException {
+        Statement open = reader;
+        reader = null;
+        cursor = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    @Override
+    boolean isAutoCommit() throws SQLException {
+        return connection.getAutoCommit();
+    }
+
+    @Override
+    void close() throws SQLException {
+        try (connection) {
+            closeCursor();
+            if (kept != null) {
+                kept.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.reactivelock.generated.connections;
+
+import io.reactivelock.generated.connections.Accepted.Effect;
+import io.reactivelock.generated.connections.Call.Trait;
+import io.reactivelock.generated.connections.Client.Returned;
+import io.reactivelock.generated.connections.Finding.Law;
+import io.reactivelock.generated.connections.Sequence.Step;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+
+/** Applies a law to the runs of a sequence. */
+final class Judge<S extends Side> {
+    static final String STALE_WRITE = "a stale holder changes the data";
+    static final String BREAKDOWN = "the run breaks down";
+
+    private final Runner<S> runner;
+    private final Sequence<S> sequence;
+    private final Consumer<Accepted> accept;
+
+    Judge(Runner<S> runner, Sequence<S> sequence, Consumer<Accepted> accept) {
+        this.runner = runner;
+        this.sequence = sequence;
+        this.accept = accept;
+    }
+
+    Optional<Finding> apply(Law law) {
+        return law == Law.TRANSPARENT ? transparent() : closed();
+    }
+
+    private Optional<Finding> transparent() {
+        Run valid = runner.valid(sequence);
+        if (valid.breakdown != null) {
+            return found(Law.TRANSPARENT, BREAKDOWN, valid, valid.outcomes.size() + 1, valid.breakdown);
+        }
+        IntPredicate isRefused = index -> call(index).mayBe(Effect.REFUSED)
+                && valid.outcomes.get(index).isRefusal();
+        Run bare = runner.bare(sequence, isRefused);
+        if (bare.breakdown != null) {
+            return found(Law.TRANSPARENT, BREAKDOWN + " without the guard", bare, size(), bare.breakdown);
+        }
+        for (int index = 0; index < bare.outcomes.size(); index++) {
+            Outcome expected = bare.outcomes.get(index);
+            if (expected == null) {
+                accept.accept(call(index).accepted());
+                continue;
+            }
+            Topic topic = index < size() ? call(index).topic() : Topic.TRANSACTIONS;
+            Optional<String> kind = valid.outcomes.get(index).differenceFrom(expected, topic);
+            if (kind.isPresent()) {
+                return found(Law.TRANSPARENT, kind.get(), valid, index + 1, "the bare driver has " + expected);
+            }
+        }
+        if (!valid.contents.equals(bare.contents)) {
+            String evidence = Tables.only(valid.contents, bare.contents) + ", but the bare driver leaves "
+                    + Tables.only(bare.contents, valid.contents);
+            return found(Law.TRANSPARENT, "other data at the end", valid, size(), evidence);
+        }
+        return compareReturns(valid, bare);
+    }
+
+    private Optional<Finding> compareReturns(Run valid, Run bare) {
+        if (bare.damage != null) {
+            return Optional.empty(); // the program itself has broken its connection
+        }
+        if (valid.damage != null) {
+            return found(Law.TRANSPARENT, "the pool gets a broken connection", valid, size(), valid.damage);
+        }
+        if (transactions(valid) < transactions(bare)) {
+            accept.accept(Accepted.OPEN_AT_CLOSE);
+        }
+        if (transactions(valid) > transactions(bare) || !settings(valid).equals(settings(bare))) {
+            String evidence = "the pool has " + valid.returned + ", but after the bare driver " + bare.returned;
+            return found(Law.TRANSPARENT, "a connection returns in another state", valid, size(), evidence);
+        }
+        return Optional.empty();
+    }
+
+    private static long transactions(Run run) {
+        return run.returned.stream().filter(Returned::hasTransaction).count();
+    }
+
+    private static List<String> settings(Run run) {
+        return run.returned.stream()
+                .map(each -> each.isManual() + each.settings())
+                .sorted()
+                .toList();
+    }
+
+    private Optional<Finding> closed() {
+        Run stale = runner.stale(sequence);
+        stale.accepted.forEach(accept);
+        if (stale.breakdown != null) {
+            return found(Law.CLOSED, BREAKDOWN, stale, stale.outcomes.size() + 1, stale.breakdown);
+        }
+        if (!stale.contents.equals(stale.frozen)) {
+            String evidence =
+                    Tables.only(stale.frozen, stale.contents) + " became " + Tables.only(stale.contents, stale.frozen);
+            return found(Law.CLOSED, STALE_WRITE, stale, size(), evidence);
+        }
+        // a takeover may end a session after its last call, which the guard cannot notice
+        if (stale.damage != null && sequence.takeover() == 0) {
+            return found(Law.CLOSED, "the pool gets a broken connection", stale, size(), stale.damage);
+        }
+        if (stale.returned.stream().anyMatch(Returned::isManual) && !leavesManual(stale, 0) && !leavesManual(stale, 1)) {
+            return found(Law.CLOSED, "a connection returns without auto-commit", stale, size(), stale.returned);
+        }
+        return Optional.empty();
+    }
+
+    /** Tells whether the program itself may have left auto-commit off. */
+    private boolean leavesManual(Run run, int side) {
+        boolean isManual = false;
+        for (int index = 0; index < size(); index++) {
+            if (sequence.steps().get(index).side() == side) {
+                boolean turnsOn = call(index).has(Trait.AUTOMATIC)
+                        && run.outcomes.get(index).failure() == null;
+                isManual = call(index).has(Trait.MANUAL) || (isManual && !turnsOn);
+            }
+        }
+        return isManual;
+    }
+
+    private Optional<Finding> found(Law law, String kind, Run run, int calls, Object evidence) {
+        StringBuilder story = new StringBuilder("on " + sequence.setup());
+        story.append(sequence.isFirstUse() ? ", with a new lease" : "");
+        IntStream.range(0, calls).forEach(index -> {
+            if (law == Law.CLOSED && index == sequence.takeover()) {
+                story.append("\n      the next holder advances");
+            }
+            List<Step<S>> steps = sequence.steps();
+            story.append("\n      ").append(index < size() ? steps.get(index) : "close()");
+            story.append("  ->  ").append(index < run.outcomes.size() ? run.outcomes.get(index) : "no end");
+        });
+        return Optional.of(new Finding(law, kind, story + "\n      ! " + evidence, Math.min(calls, size())));
+    }
+
+    private Call<S> call(int index) {
+        return sequence.steps().get(index).call();
+    }
+
+    private int size() {
+        return sequence.steps().size();
+    }
+}

@@ -1,0 +1,46 @@
+package io.reactivelock.generated.connections;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A program on one or two connections.
+ *
+ * @param isFirstUse whether the lease is new, so that the sequence itself advances the fence
+ * @param takeover the number of steps before the next holder's advance; with 0, the holder is stale from the start
+ */
+record Sequence<S extends Side>(Setup<S> setup, boolean isFirstUse, int takeover, List<Step<S>> steps) {
+    record Step<S>(int side, Call<S> call) {
+        @Override
+        public String toString() {
+            return (side == 0 ? "a: " : "b: ") + Side.sql(call.name(), side).replace("\n", "\\n");
+        }
+    }
+
+    Sequence<S> without(int from, int to) {
+        List<Step<S>> fewer = new ArrayList<>(steps);
+        fewer.subList(from, to).clear();
+        int before = takeover - Math.max(0, Math.min(takeover, to) - from);
+        return new Sequence<>(setup, isFirstUse, before, fewer);
+    }
+
+    /** Returns the simpler sequences, with the boldest cuts first. */
+    List<Sequence<S>> simpler(Setup<S> plainest) {
+        int size = steps.size();
+        return Stream.of(
+                        size < 4 ? Stream.<Sequence<S>>of() : Stream.of(without(size / 2, size), without(0, size / 2)),
+                        IntStream.range(0, size).mapToObj(index -> without(size - index - 1, size - index)),
+                        Stream.of(
+                                new Sequence<>(setup, false, takeover, steps),
+                                new Sequence<>(plainest, isFirstUse, takeover, steps)))
+                .flatMap(candidates -> candidates)
+                .filter(candidate -> !candidate.equals(this))
+                .toList();
+    }
+
+    boolean changesSettings() {
+        return steps.stream().anyMatch(step -> step.call.topic().changesSettings());
+    }
+}

@@ -1,0 +1,54 @@
+package io.reactivelock.generated.connections;
+
+import io.reactivelock.generated.Patience;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** One of the two connections of a holder. Each writes tables of its own, so that neither waits for the other. */
+abstract class Side {
+    private final int number;
+    private final List<String> values = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> warnings = Collections.synchronizedList(new ArrayList<>());
+
+    Side(int number) {
+        this.number = number;
+    }
+
+    static String sql(String template, int number) {
+        return template.replace('#', (char) ('0' + number)).replace('^', (char) ('1' - number));
+    }
+
+    final String sql(String template) {
+        return sql(template, number);
+    }
+
+    final void see(Object value) {
+        values.add(String.valueOf(value));
+    }
+
+    final void warn(String state, int code) {
+        warnings.add(state + "/" + code);
+    }
+
+    /** Runs one call. The program goes on after any error, as a careless one does. */
+    static <S extends Side> Outcome outcome(S side, Call.Action<S> action) {
+        Side record = side;
+        record.values.clear();
+        record.warnings.clear();
+        Throwable failure = null;
+        try {
+            action.run(side);
+        } catch (Patience.Exhausted e) {
+            throw e;
+        } catch (Exception e) {
+            failure = e;
+        }
+        return new Outcome(List.copyOf(record.values), List.copyOf(record.warnings), failure);
+    }
+
+    abstract boolean isAutoCommit() throws Exception;
+
+    /** Closes the cursor, and returns the connection to its pool. */
+    abstract void close() throws Exception;
+}
