@@ -72,6 +72,15 @@ public interface FencingGuardObserver {
     default void failed(FencingGuardException failure) {}
 
     /**
+     * Called when a change of a fence has ended a database session, because an earlier holder's transaction was still
+     * open there. That transaction is rolled back.
+     *
+     * @param resource the resource that the transaction had entered
+     * @param session the server's id of the session: the process id on PostgreSQL, the connection id on MySQL
+     */
+    default void sessionEnded(String resource, long session) {}
+
+    /**
      * Called once for each HTTP request that has or needs an {@code Idempotency-Key}, unless its client leaves before
      * the request has its turn.
      *
@@ -116,6 +125,11 @@ public interface FencingGuardObserver {
             @Override
             public void failed(FencingGuardException failure) {
                 callEach(observers, observer -> observer.failed(failure));
+            }
+
+            @Override
+            public void sessionEnded(String resource, long session) {
+                callEach(observers, observer -> observer.sessionEnded(resource, session));
             }
 
             @Override

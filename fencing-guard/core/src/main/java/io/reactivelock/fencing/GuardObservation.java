@@ -72,6 +72,22 @@ public final class GuardObservation {
         });
     }
 
+    /**
+     * Reports a database session that a change of a fence has ended. Logs a warning, even without an observer.
+     *
+     * @param resource the resource that the session's transaction had entered
+     * @param session the server's id of the session
+     */
+    public void sessionEnded(String resource, long session) {
+        LOG.warn(
+                "Ended database session {}, because its transaction outlasted its lease of resource '{}'",
+                session,
+                FencingGuardException.excerpt(resource));
+        if (observer != null) {
+            tell(() -> observer.sessionEnded(resource, session));
+        }
+    }
+
     void retried(StaleTokenException refusal) {
         if (observer != null) {
             tell(() -> observer.retried(refusal));

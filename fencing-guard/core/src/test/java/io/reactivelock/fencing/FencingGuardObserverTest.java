@@ -36,7 +36,10 @@ class FencingGuardObserverTest {
         assertThat(events).isNotEmpty();
         for (Method event : events) {
             calls.clear();
-            event.invoke(both, new Object[event.getParameterCount()]);
+            event.invoke(both, 
+                    Arrays.stream(event.getParameterTypes())
+                            .map(type -> type == long.class ? Long.valueOf(1) : null)
+                            .toArray());
             assertThat(calls).containsExactly("first " + event.getName(), "second " + event.getName());
         }
     }

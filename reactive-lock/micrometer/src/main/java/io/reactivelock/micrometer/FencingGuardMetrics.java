@@ -28,12 +28,13 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
     private final Map<FencingGuardException.Kind, Counter> failures;
     private final Map<String, Map<RequestOutcome, Counter>> requests = new ConcurrentHashMap<>();
 
-    private record ResourceMeters(Counter stale, Timer advance, Counter retries) {
+    private record ResourceMeters(Counter stale, Timer advance, Counter retries, Counter endedSessions) {
         static ResourceMeters of(Meters meters, String resource) {
             return new ResourceMeters(
                     meters.counter(LockMeterDocumentation.GUARD_STALE, resource),
                     meters.timer(LockMeterDocumentation.GUARD_ADVANCE, resource),
-                    meters.counter(LockMeterDocumentation.GUARD_RETRIES, resource));
+                    meters.counter(LockMeterDocumentation.GUARD_RETRIES, resource),
+                    meters.counter(LockMeterDocumentation.GUARD_SESSIONS_ENDED, resource));
         }
     }
 
@@ -56,7 +57,7 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
 
     /**
      * Creates an observer that tags meters with the full resource name. Use it only for a small, fixed set of names:
-     * each name adds five time series, which are never removed.
+     * each name adds six time series, which are never removed.
      *
      * @param registry the registry for the meters
      * @return the observer
@@ -89,6 +90,11 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
     @Override
     public void failed(FencingGuardException failure) {
         Objects.requireNonNull(failures.get(failure.kind())).increment();
+    }
+
+    @Override
+    public void sessionEnded(String resource, long session) {
+        of(resource).endedSessions().increment();
     }
 
     @Override

@@ -50,7 +50,13 @@ public enum LockMeterDocumentation implements MeterDocumentation {
             Meter.Type.COUNTER,
             "Requests with an Idempotency-Key",
             MeterTag.CONSUMER,
-            MeterTag.OUTCOME);
+            MeterTag.OUTCOME),
+    /** Database sessions that were ended because their transaction outlasted its lease. */
+    GUARD_SESSIONS_ENDED(
+            "fencing.guard.sessions.ended",
+            Meter.Type.COUNTER,
+            "Database sessions of earlier holders ended",
+            MeterTag.RESOURCE);
 
     private final String name;
     private final Meter.Type type;

@@ -51,6 +51,14 @@ class FencingGuardMetricsTest {
     }
 
     @Test
+    void countsEndedSessions() {
+        FencingGuardObserver.all(FencingGuardObserver.NONE, FencingGuardMetrics.create(registry))
+                .sessionEnded("order:1", 4711);
+
+        assertThat(count("fencing.guard.sessions.ended", "resource", "order")).isOne();
+    }
+
+    @Test
     void countsByResourceNameOnRequest() {
         FencingGuardMetrics.withResourceNames(registry).refused(new StaleTokenException("order:2", 6, 7, null));
 

@@ -37,4 +37,9 @@ final class LateObservers implements FencingGuardObserver {
     public void failed(FencingGuardException failure) {
         all.failed(failure);
     }
+
+    @Override
+    public void sessionEnded(String resource, long session) {
+        all.sessionEnded(resource, session);
+    }
 }
