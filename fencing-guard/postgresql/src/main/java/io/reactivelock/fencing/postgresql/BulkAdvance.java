@@ -9,8 +9,8 @@ import java.util.TreeMap;
 /**
  * The advances of several resources, batched in the order of their names. Each statement commits by itself.
  *
- * <p>A statement advances up to 1,000 resources and waits for no holder's transaction. It stops at the first resource
- * that is locked or rejects its token. The next statement advances that resource alone, so it can wait or fail without
+ * <p>A statement advances up to 100 resources and waits for no holder's transaction. It stops at the first resource
+ * that is in use or rejects its token. The next statement advances that resource alone, so it can wait or fail without
  * holding other fences. An error leaves the remaining resources unchanged.
  *
  * <p>A driver sends {@link #call}, passes the result to {@link #answered}, and continues with the returned value until
@@ -19,7 +19,8 @@ import java.util.TreeMap;
  * <p>Immutable.
  */
 public final class BulkAdvance {
-    private static final int MOST = 1_000;
+    /** Each advanced fence takes a slot of the server's lock table until the commit. */
+    private static final int MOST = 100;
 
     private final Integer lockTimeoutMillis;
     private final List<Map.Entry<String, FencingToken>> left;
