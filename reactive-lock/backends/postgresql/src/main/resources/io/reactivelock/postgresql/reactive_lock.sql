@@ -176,6 +176,20 @@ BEGIN
 END
 $lock$;
 
+-- Extends reactive_lock_fence: it skips a fence that an application's transaction has entered, instead of waiting for
+-- that transaction. The guard of an earlier release has neither entries nor the function for them.
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_fence_2(p_name text, p_holder uuid, p_token bigint, p_fence oid) RETURNS bigint
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
+BEGIN
+    IF p_fence = to_regclass('lock_schema.fencing_guard')::oid
+        AND to_regprocedure('lock_schema.fencing_guard_try_advance_2(text, bigint, text)') IS NOT NULL
+    THEN
+        RETURN lock_schema.fencing_guard_try_advance_2(p_name, p_token, replace(p_holder::text, '-', ''))::integer;
+    END IF;
+    RETURN lock_schema.reactive_lock_fence(p_name, p_holder, p_token, p_fence);
+END
+$lock$;
+
 -- Makes one attempt to acquire a lock. The client's statement calls it unless the lock was free and had no waiters.
 -- With p_check > 0, the caller joins the queue of a held lock. Returns one of these arrays:
 --   granted: first token, number of tokens, 1 if others wait, 1 if the guard's fence was advanced;
@@ -253,6 +267,22 @@ BEGIN
     PERFORM lock_schema.reactive_lock_store(v_lock);
     RETURN CASE WHEN p_check > 0 THEN ARRAY[0, v_remaining, v_check, lock_schema.reactive_lock_micros(v_now)]
         ELSE ARRAY[0, v_remaining] END;
+END
+$lock$;
+
+-- Extends reactive_lock_acquire_2: a grant advances the fence with reactive_lock_fence_2.
+CREATE OR REPLACE FUNCTION lock_schema.reactive_lock_acquire_3(
+    p_name text, p_holder uuid, p_lease bigint, p_check bigint, p_channel text, p_claim bigint, p_above bigint, p_tokens integer,
+    p_fence oid
+) RETURNS bigint[] LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
+DECLARE
+    v_answer bigint[] :=
+        lock_schema.reactive_lock_acquire_2(p_name, p_holder, p_lease, p_check, p_channel, p_claim, p_above, p_tokens, 0);
+BEGIN
+    IF v_answer[1] > 0 THEN
+        v_answer[4] := lock_schema.reactive_lock_fence_2(p_name, p_holder, v_answer[1], p_fence);
+    END IF;
+    RETURN v_answer;
 END
 $lock$;
 
