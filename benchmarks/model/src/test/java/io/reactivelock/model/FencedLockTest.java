@@ -69,7 +69,8 @@ class FencedLockTest {
         Tlc.Report report = Tlc.check(
                 name,
                 "FencedLock",
-                bounds.configuration() + "  Variant = \"" + variant + "\"\n" + ModelRule.configuration(rules),
+                Tlc.REDUCTIONS + bounds.configuration() + "  Variant = \"" + variant + "\"\n"
+                        + ModelRule.configuration(rules),
                 options);
         System.out.printf(
                 "%-22s %s%n    %s: %s%n",

@@ -25,6 +25,9 @@ final class Tlc {
     /** Whether to use the large bounds ({@code -Dmodel.long=true}) instead of the bounds that fit into a build. */
     static final boolean LONG = Boolean.getBoolean("model.long");
 
+    /** The lines of a configuration that merge equivalent states. A check of liveness is unsound with them. */
+    static final String REDUCTIONS = "SYMMETRY Symmetry\nVIEW View\n";
+
     private Tlc() {}
 
     /**
@@ -33,7 +36,7 @@ final class Tlc {
      * @param generated the number of generated states, with repeats
      * @param distinct the number of distinct states
      * @param left the number of states with unvisited successors
-     * @param depth the longest of the shortest paths to a state
+     * @param depth the longest of the shortest paths to a state. A run that breaks a rule of liveness has none
      * @param broken the rule that does not hold, if any
      * @param idleActions the actions that were never taken, if coverage was on
      * @param time the duration of the run
@@ -43,15 +46,15 @@ final class Tlc {
             long generated,
             long distinct,
             long left,
-            long depth,
+            Optional<String> depth,
             Optional<String> broken,
             Set<String> idleActions,
             Duration time,
             String output) {
         @Override
         public String toString() {
-            return "%d states, %d of them distinct, depth %d, %d left, %.1f s"
-                    .formatted(generated, distinct, depth, left, time.toMillis() / 1e3);
+            return "%d states, %d of them distinct, depth %s, %d left, %.1f s"
+                    .formatted(generated, distinct, depth.orElse("unknown"), left, time.toMillis() / 1e3);
         }
     }
 
@@ -68,8 +71,7 @@ final class Tlc {
         Path directory = Files.createDirectories(Path.of("target", "tlc", name));
         String specification = module + ".tla";
         Files.writeString(
-                directory.resolve(module + ".cfg"),
-                "SPECIFICATION Spec\nSYMMETRY Symmetry\nVIEW View\nCHECK_DEADLOCK FALSE\n" + configuration);
+                directory.resolve(module + ".cfg"), "SPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n" + configuration);
         Files.writeString(directory.resolve(specification), Files.readString(Path.of(specification)));
         Path output = directory.resolve("output.txt");
         long start = System.nanoTime();
@@ -110,7 +112,6 @@ final class Tlc {
     private static Report report(String output, Duration time) {
         MatchResult end =
                 last(END, output).orElseThrow(() -> new IllegalStateException("TLC did not finish:\n" + output));
-        MatchResult depth = last(DEPTH, output).orElseThrow();
         Set<String> idle = new TreeSet<>();
         Matcher idleAction = IDLE_ACTION.matcher(output);
         while (idleAction.find()) {
@@ -120,7 +121,7 @@ final class Tlc {
                 Long.parseLong(end.group(1)),
                 Long.parseLong(end.group(2)),
                 Long.parseLong(end.group(3)),
-                Long.parseLong(depth.group(1)),
+                last(DEPTH, output).map(match -> match.group(1)),
                 last(BROKEN, output).map(match -> match.group(1)),
                 idle,
                 time,

@@ -52,7 +52,7 @@ class WatchedRecordTest {
                   MaxVersion = 3
                   Variant = "%s"
                 """.formatted(time, variant);
-        Tlc.Report report = Tlc.check("watched-" + variant, "WatchedRecord", constants + rules);
+        Tlc.Report report = Tlc.check("watched-" + variant, "WatchedRecord", Tlc.REDUCTIONS + constants + rules);
         System.out.printf("%-22s steps of time %d: %s%n", variant, time, report);
         return report;
     }
