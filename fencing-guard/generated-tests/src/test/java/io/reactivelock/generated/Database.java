@@ -177,7 +177,6 @@ public final class Database implements AutoCloseable {
         @Override
         public Mono<? extends io.r2dbc.spi.Connection> create() {
             return Mono.from(driver.create())
-                    .doOnNext(R2dbcMySqlQueue::repair)
                     .delayUntil(connection -> Flux.from(
                                     connection.createStatement(first).execute())
                             .concatMap(Result::getRowsUpdated));

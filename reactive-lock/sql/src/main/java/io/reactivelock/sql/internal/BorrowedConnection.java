@@ -11,6 +11,7 @@ public final class BorrowedConnection extends Borrowed {
     private final ReplyTimeouts timeouts;
 
     BorrowedConnection(Connection connection, ReplyTimeouts timeouts) {
+        MySqlDrivers.repairQueue(connection);
         this.connection = connection;
         this.timeouts = timeouts;
     }

@@ -93,6 +93,7 @@ public final class DedicatedConnection {
         Mono.<Connection>defer(() -> Mono.from(factory.create()))
                 .subscribe(
                         opened -> {
+                            MySqlDrivers.repairQueue(opened);
                             if (!attempt.complete(opened)) {
                                 close(opened).subscribe();
                             }

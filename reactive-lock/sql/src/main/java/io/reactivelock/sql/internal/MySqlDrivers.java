@@ -1,12 +1,19 @@
 package io.reactivelock.sql.internal;
 
+import static io.reactivelock.sql.internal.DriverMembers.call;
+import static io.reactivelock.sql.internal.DriverMembers.field;
+import static io.reactivelock.sql.internal.DriverMembers.ofField;
+
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * The parts of r2dbc-mysql and r2dbc-mariadb that R2DBC has no method for. Both drivers are optional, so this class uses
@@ -18,7 +25,39 @@ public final class MySqlDrivers {
     /** The time for an orderly close, which spares the server's log a warning. */
     private static final Duration ORDERLY = Duration.ofMillis(250);
 
+    private static final Logger LOG = Loggers.getLogger(MySqlDrivers.class);
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
+
     private MySqlDrivers() {}
+
+    /**
+     * Makes a connection of r2dbc-mysql safe for requests from several threads, and leaves any other as it is. The queue
+     * of that driver allows one producer, so it can lose one of two requests, which then never ends. A cancel, a timeout
+     * or a keep-alive sends from another thread than the work. The repair wraps the queue, so waiting requests stay.
+     */
+    public static void repairQueue(Connection connection) {
+        Connection bare = PooledConnections.bare(connection);
+        if (!bare.getClass().getName().startsWith("io.asyncer.r2dbc.mysql.")) {
+            return;
+        }
+        try {
+            Object client = field(bare, "client").get(bare);
+            Object requests = field(client, "requestQueue").get(client);
+            Field queue = field(requests, "queue");
+            synchronized (requests) {
+                if (!(queue.get(requests) instanceof SynchronizedQueue)) {
+                    queue.set(requests, new SynchronizedQueue<>((Queue<?>) queue.get(requests)));
+                }
+            }
+        } catch (ReflectiveOperationException | RuntimeException otherVersion) {
+            if (WARNED.compareAndSet(false, true)) {
+                LOG.warn(
+                        "Could not make the request queue of this version of r2dbc-mysql thread-safe, so a statement may"
+                                + " hang when two threads use one connection. Use version 1.4.3, or r2dbc-mariadb.",
+                        otherVersion);
+            }
+        }
+    }
 
     /**
      * Closes any connection. r2dbc-mysql queues {@code close()} behind a running statement, so each connection to a
@@ -57,23 +96,5 @@ public final class MySqlDrivers {
         return ofField(PooledConnections.bare(factory), "configuration", "isTransactionReplay")
                 .filter(Boolean.TRUE::equals)
                 .isPresent();
-    }
-
-    private static Optional<Object> ofField(Object owner, String name, String method) {
-        try {
-            Field field = owner.getClass().getDeclaredField(name);
-            field.setAccessible(true);
-            return call(field.getType(), field.get(owner), method);
-        } catch (ReflectiveOperationException | RuntimeException otherVersion) {
-            return Optional.empty();
-        }
-    }
-
-    private static Optional<Object> call(Class<?> type, Object receiver, String method) {
-        try {
-            return Optional.ofNullable(type.getMethod(method).invoke(receiver));
-        } catch (ReflectiveOperationException | RuntimeException otherVersion) {
-            return Optional.empty();
-        }
     }
 }

@@ -30,6 +30,17 @@ public final class PostgresDrivers {
         return HAS_R2DBC && bare instanceof PostgresqlConnection driver ? driver.cancelRequest() : Mono.empty();
     }
 
+    /**
+     * Returns the process id in the server's greeting, or -1 if a wrapper or another version hides it. A pooler sends an
+     * id of its own.
+     */
+    public static long greetedId(Connection connection) {
+        return DriverMembers.ofField(PooledConnections.bare(connection), "client", "getProcessId")
+                .flatMap(id -> id instanceof Optional<?> known ? known : Optional.empty())
+                .map(id -> ((Number) id).longValue())
+                .orElse(-1L);
+    }
+
     /** Returns the payloads of the notifications on a channel, unless a wrapper hides the driver. */
     public static Optional<Flux<String>> notifications(Connection connection, String channel) {
         Connection bare = PooledConnections.bare(connection);

@@ -9,6 +9,7 @@ import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.sql.internal.MySqlDrivers;
 import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.PostgresDrivers;
 import java.util.List;
 import java.util.Objects;
 import reactor.core.publisher.Flux;
@@ -26,6 +27,10 @@ record R2dbcSession(R2dbcPool pool, Connection connection, boolean isBorrowed) i
      * overtake them, and the driver can misread the reply to a PREPARE.
      */
     private static final String AS_TEXT = "/*text*/ ";
+
+    R2dbcSession {
+        MySqlDrivers.repairQueue(connection);
+    }
 
     /** Reads the reply to its end even after a cancel, because drivers leak or misread the rest of a reply. */
     @Override
@@ -78,7 +83,7 @@ record R2dbcSession(R2dbcPool pool, Connection connection, boolean isBorrowed) i
 
     @Override
     public long greetedId() {
-        return MySqlDrivers.greetedId(connection);
+        return pool.isMySql() ? MySqlDrivers.greetedId(connection) : PostgresDrivers.greetedId(connection);
     }
 
     @Override
