@@ -6,6 +6,7 @@ import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Step;
+import io.reactivelock.sql.internal.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -62,7 +63,7 @@ final class JdbcSession implements SqlSession<JdbcSession> {
     private JdbcSession(JdbcPool pool, Connection jdbc, boolean isBorrowed) throws SQLException {
         this.pool = pool;
         this.jdbc = jdbc;
-        this.ofDriver = jdbc.unwrap(Connection.class);
+        this.ofDriver = JdbcConnections.ofDriver(jdbc);
         this.postgres = pool.isMySql() ? null : new PgDriver(jdbc);
         this.isBorrowed = isBorrowed;
     }
@@ -211,6 +212,11 @@ final class JdbcSession implements SqlSession<JdbcSession> {
         return ofDriver;
     }
 
+    @Override
+    public long greetedId() {
+        return postgres == null ? -1 : postgres.backendPid();
+    }
+
     /** A session serves one work, which finds its connection in {@link #lent}. */
     @Override
     public JdbcSession handle(Gate gate) {
@@ -274,15 +280,10 @@ final class JdbcSession implements SqlSession<JdbcSession> {
         return true;
     }
 
-    /** Ends the connection for good, without waiting for a running statement. (G10) */
+    /** Ends the connection for good, even during a statement. Its pool drops it, at the latest at the close. (G10) */
     void sever() {
-        quietly(() -> jdbc.abort(Runnable::run));
-        // a pool learns of the end only from a call that fails
-        quietly(() -> locked(() -> {
-            isRetired = true;
-            jdbc.createStatement().close();
-            return true;
-        }));
+        JdbcConnections.evict(pool.source(), jdbc);
+        quietly(this::retire);
     }
 
     private static void quietly(Step step) {

@@ -1,11 +1,13 @@
 package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
+import org.postgresql.jdbc.AutoSave;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
@@ -20,6 +22,25 @@ final class PgDriver {
     /** Sends nothing, but waits for a running statement. */
     boolean isInTransaction() {
         return connection.getTransactionState() != TransactionState.IDLE;
+    }
+
+    /** Returns the process id in the server's greeting. A pooler sends an id of its own. */
+    int backendPid() {
+        return connection.getBackendPID();
+    }
+
+    /**
+     * Runs a call without the driver's automatic savepoint, which would undo a failed check and let the transaction go
+     * on. The server also refuses to set an isolation level after a savepoint. The switch sends nothing.
+     */
+    <T> T withoutAutosave(Call<T> call) throws SQLException {
+        AutoSave ofApplication = connection.getAutosave();
+        connection.setAutosave(AutoSave.NEVER);
+        try {
+            return call.run();
+        } finally {
+            connection.setAutosave(ofApplication);
+        }
     }
 
     /** Returns after the server has read the request. */

@@ -23,9 +23,17 @@ final class Statements {
     private Statements() {}
 
     static Reply send(Connection connection, Sql sql, boolean isMySql) throws SQLException {
+        return isMySql
+                ? run(connection, sql, true)
+                : new PgDriver(connection).withoutAutosave(() -> run(connection, sql, false));
+    }
+
+    /** The application's default fetch size would leave a cursor open, and put off the end of the statement. */
+    private static Reply run(Connection connection, Sql sql, boolean isMySql) throws SQLException {
         if (sql.values().isEmpty()) {
             try (Statement statement = connection.createStatement()) {
                 statement.setEscapeProcessing(false);
+                statement.setFetchSize(0);
                 return read(statement, statement.execute(sql.text()), isMySql);
             }
         }
@@ -34,6 +42,7 @@ final class Statements {
             for (int i = 0; i < values.size(); i++) {
                 statement.setObject(i + 1, values.get(i));
             }
+            statement.setFetchSize(0);
             return read(statement, statement.execute(), isMySql);
         }
     }

@@ -31,7 +31,7 @@ final class MySqlDefiners {
             "SET @fencing_guard_check = 0, @@session.autocommit = 0," + " @@session.innodb_lock_wait_timeout = 1";
 
     private static final String LIMIT_TABLE_WAITS = "SET @@session.lock_wait_timeout = 1";
-    private static final String RESTORE = "SET @@session.autocommit = 1";
+    private static final String RESTORE = "SET @@session.autocommit = 1, @fencing_guard_check = NULL";
 
     private final MySqlErrors errors;
 
@@ -44,8 +44,10 @@ final class MySqlDefiners {
         return triggers(link, MySqlTriggers.ofOthers(what))
                 .filter(trigger -> trigger.column() != null)
                 .distinct(Trigger::table)
-                .concatMap(trigger -> link.send(LIMIT_TABLE_WAITS)
-                        .then(probe(link, new MySqlTable("", trigger.table()), trigger))
+                .concatMap(trigger -> MySqlDdlSettings.restoring(
+                                link,
+                                link.send(LIMIT_TABLE_WAITS)
+                                        .then(probe(link, new MySqlTable("", trigger.table()), trigger)))
                         .filter(State.BROKEN::equals)
                         .flatMap(broken -> Mono.error(new FencingGuardException(
                                 Kind.PERMANENT,
@@ -56,7 +58,7 @@ final class MySqlDefiners {
                 .then();
     }
 
-    /** Emits the state of a table's triggers. Those of this user count as working. */
+    /** Emits the state of a table's triggers; those of this user count as working. The caller restores the settings. */
     Mono<State> of(Link<?> link, String what, MySqlTable table) {
         return triggers(link, MySqlTriggers.ofOthers(what, table)).collectList().flatMap(others -> {
             if (others.isEmpty()) {
@@ -77,7 +79,6 @@ final class MySqlDefiners {
     /** The first UPDATE fires no trigger. It shows that a missing right in the second is not that of this user. */
     private Mono<State> probe(Link<?> link, MySqlTable table, Trigger trigger) {
         String column = Objects.requireNonNull(trigger.column());
-        link.markUnusable(); // the settings stay in the session
         Mono<State> fire = link.send(MySqlTriggers.touch(table, column, 1))
                 .thenReturn(State.UNKNOWN)
                 .onErrorReturn(errors::isUnguarded, State.WORKING)
@@ -86,7 +87,8 @@ final class MySqlDefiners {
                 .then(link.send(MySqlTriggers.touch(table, column, 0)))
                 .then(fire)
                 .onErrorReturn(errors::isRejection, State.UNKNOWN)
-                .delayUntil(state -> link.send(MySqlTransactionSql.ROLLBACK).then(link.send(RESTORE)));
+                .delayUntil(state -> link.send(MySqlTransactionSql.ROLLBACK).then(link.send(RESTORE)))
+                .doOnError(e -> link.markUnusable()); // the transaction may still be open
     }
 
     private static Flux<Trigger> triggers(Link<?> link, FenceCall call) {

@@ -43,9 +43,7 @@ final class MySqlDefinitions {
         if (missing.isEmpty()) {
             return Mono.empty();
         }
-        link.markUnusable(); // the mode stays in the session
-        return link.send(MySqlSchema.MODE)
-                .then(run(link, missing))
+        return MySqlDdlSettings.restoring(link, link.send(MySqlSchema.MODE).then(run(link, missing)))
                 .onErrorComplete(e ->
                         errors.isRejection(e) && MySqlSchema.required(existing).isEmpty());
     }
@@ -112,12 +110,13 @@ final class MySqlDefinitions {
 
     /** Runs DDL on a user's table. It waits for the table up to the lock timeout. */
     private Mono<Void> alter(String what, Function<Link<?>, Mono<Void>> statements) {
-        return runner.committed(what, link -> {
-            link.markUnusable(); // the timeout and the mode stay in the session
-            return link.send(MySqlTransactionSql.limitTableWaits(runner.options()))
-                    .then(link.send(MySqlTriggers.MODE))
-                    .then(statements.apply(link));
-        });
+        return runner.committed(
+                what,
+                link -> MySqlDdlSettings.restoring(
+                        link,
+                        link.send(MySqlTransactionSql.limitTableWaits(runner.options()))
+                                .then(link.send(MySqlTriggers.MODE))
+                                .then(statements.apply(link))));
     }
 
     private Mono<Void> verify(Link<?> link, String what) {

@@ -62,7 +62,7 @@ final class MySqlTransactionSql {
                 "SAVEPOINT fencing_guard");
     }
 
-    /** Limits the wait of DDL for a table, which is a day or a year by default. Close the connection afterwards. */
+    /** Limits the wait of DDL for a table, which is a day or a year by default. See {@link MySqlDdlSettings}. */
     static String limitTableWaits(FencingGuardOptions options) {
         return "SET " + atMost("lock_wait_timeout", MySqlArguments.seconds(options.lockTimeout()));
     }

@@ -1,0 +1,119 @@
+package io.reactivelock.fencing.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.jdbc.PoolOfOne.Kind;
+import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlExtension;
+import java.sql.SQLException;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** The connections that the guard returns to a pool, with both drivers for MySQL and MariaDB. */
+class MariaDbPoolsTest {
+    @RegisterExtension
+    static final MySqlExtension SERVER = new MySqlExtension();
+
+    private static final String SESSION = "SELECT CONCAT_WS(' ', CONNECTION_ID(), @@sql_mode, @@lock_wait_timeout,"
+            + " @@innodb_lock_wait_timeout, @@autocommit, @fencing_guard_check)";
+
+    private static MySqlGuardDatabase shared;
+
+    @BeforeAll
+    static void create() {
+        shared = MySqlGuardDatabase.create(SERVER.server(), MySqlDatabase::r2dbcMariadbUrl);
+    }
+
+    @Test
+    void restoresTheSessionAfterItsDefinitions() throws SQLException {
+        MySqlGuardDatabase database = shared.empty().owner();
+        database.execute("CREATE TABLE stock (id INT PRIMARY KEY)");
+        try (PoolOfOne pool = pool(database)) {
+            JdbcFencingGuard guard = JdbcFencingGuard.create(pool.source());
+            String before = pool.ask(SESSION);
+
+            guard.createSchema();
+            assertThat(pool.ask(SESSION)).isEqualTo(before);
+            guard.enforce("stock", "'stock'");
+            assertThat(pool.ask(SESSION)).isEqualTo(before);
+            guard.lift("stock");
+            assertThat(pool.ask(SESSION)).isEqualTo(before);
+            assertThatThrownBy(() -> guard.enforce("missing", "'stock'")).isInstanceOf(FencingGuardException.class);
+            assertThat(pool.ask(SESSION)).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void restoresTheSessionAfterAProbeOfTheTriggersOfAnotherUser() throws SQLException {
+        shared.execute("CREATE TABLE probed (id INT PRIMARY KEY, amount INT)");
+        shared.execute("INSERT INTO probed VALUES (1, 0)");
+        try (PoolOfOne owner = pool(shared.owner());
+                PoolOfOne pool = pool(shared)) {
+            JdbcFencingGuard.create(owner.source()).enforce("probed", "'probed'");
+            JdbcFencingGuard guard = JdbcFencingGuard.create(pool.source());
+            String before = pool.ask(SESSION);
+
+            guard.verifySchema();
+            assertThat(pool.ask(SESSION)).isEqualTo(before);
+            guard.enforce("probed", "'probed'");
+            assertThat(pool.ask(SESSION)).isEqualTo(before);
+        }
+    }
+
+    private static PoolOfOne pool(MySqlGuardDatabase database) throws SQLException {
+        return PoolOfOne.of(
+                Kind.UNKNOWN,
+                Driver.MARIADB.connections(database, database.host(), database.port(), Map.of("sql_mode", "ANSI")));
+    }
+
+    /** Names the server as often as the URL has hosts. */
+    private static DataSource connections(String scheme, int hosts, String options) {
+        MySqlDatabase user = shared.user();
+        String address = ("," + user.host() + ":" + user.port()).repeat(hosts).substring(1);
+        return new DriverManagerDataSource(
+                "jdbc:" + scheme + "://" + address + "/" + user.name() + "?allowPublicKeyRetrieval=true&useSSL=false"
+                        + options,
+                user.username(),
+                user.password()) {
+            /** Hikari sets this timeout, which would apply to the whole JVM. */
+            @Override
+            public void setLoginTimeout(int seconds) {}
+        };
+    }
+
+    @Nested
+    class MariaDbDriver extends EvictionContract {
+        MariaDbDriver() {
+            super(shared, connections("mariadb", 1, ""));
+        }
+    }
+
+    @Nested
+    class MariaDbDriverWithFailover extends EvictionContract {
+        MariaDbDriverWithFailover() {
+            super(shared, connections("mariadb:sequential", 1, ""));
+        }
+    }
+
+    @Nested
+    class ConnectorJ extends EvictionContract {
+        ConnectorJ() {
+            super(shared, connections("mysql", 1, ""));
+        }
+    }
+
+    @Nested
+    class ConnectorJWithFailover extends EvictionContract {
+        ConnectorJWithFailover() {
+            super(shared, connections("mysql", 2, "&autoReconnect=true"));
+        }
+    }
+}

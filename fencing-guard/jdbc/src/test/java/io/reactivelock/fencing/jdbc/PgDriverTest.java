@@ -1,0 +1,103 @@
+package io.reactivelock.fencing.jdbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.r2dbc.Database;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.PGConnection;
+import org.postgresql.jdbc.AutoSave;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** The guard under the options of PostgreSQL's driver that change how a statement is sent. */
+class PgDriverTest {
+    private final Database database = Database.shared();
+    private final String resource = UUID.randomUUID().toString();
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "autosave=always",
+                "autosave=conservative",
+                "autosave=always&cleanupSavepoints=true",
+                "autosave=always&preferQueryMode=simple",
+                "defaultRowFetchSize=1",
+                "defaultRowFetchSize=1&adaptiveFetch=true",
+                "preferQueryMode=simple",
+                "preferQueryMode=extendedForPrepared",
+                "preferQueryMode=extendedCacheEverything&prepareThreshold=1",
+                "prepareThreshold=0",
+                "prepareThreshold=-1"
+            })
+    void writesOnceAndRejectsAStaleToken(String options) throws SQLException {
+        try (PoolOfOne pool = PoolOfOne.of(PoolOfOne.Kind.HIKARI, connections(options))) {
+            JdbcFencingGuard guard = JdbcFencingGuard.create(pool.source());
+            FencingToken token = token(2);
+            guard.verifySchema();
+            guard.advance(resource, token).block(PATIENCE);
+
+            guard.write(resource, token, this::log);
+            guard.writeOnce(resource, token, "once", this::log);
+            guard.writeOnce(resource, token, "once", this::log);
+            guard.advance(resource, token(3)).block(PATIENCE);
+
+            assertThatThrownBy(() -> guard.write(resource, token, this::log)).isInstanceOf(StaleTokenException.class);
+            assertThat(database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'"))
+                    .isEqualTo(2);
+        }
+    }
+
+    @Test
+    void failsTheTransactionAtAFailedStatementOfTheGuardAndKeepsAutosave() throws SQLException {
+        try (Connection connection = connections("autosave=always").getConnection()) {
+            connection.setAutoCommit(false);
+
+            assertThatThrownBy(() -> Statements.send(connection, Sql.of("SELECT 1 / 0"), false))
+                    .isInstanceOf(SQLException.class);
+
+            assertThat(connection.unwrap(PGConnection.class).getAutosave()).isEqualTo(AutoSave.ALWAYS);
+            assertThatThrownBy(() -> log(connection)).hasMessageContaining("current transaction is aborted");
+        }
+    }
+
+    @Test
+    void knowsTheProcessOfItsSession() throws SQLException {
+        DriverManagerDataSource source = connections("");
+        try (Connection connection = source.getConnection()) {
+            JdbcPool pool = new JdbcPool(source, false, FencingGuardOptions.defaults(), JdbcCalls.THREADS);
+
+            assertThat(JdbcSession.ofCaller(pool, connection).greetedId())
+                    .isEqualTo(Long.parseLong(PoolOfOne.ask(connection, "SELECT pg_backend_pid()")));
+        }
+    }
+
+    private static FencingToken token(long value) {
+        return new FencingToken(value, new Holder(1, value));
+    }
+
+    private int log(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            return statement.executeUpdate("INSERT INTO log (resource) VALUES ('" + resource + "')");
+        }
+    }
+
+    private DriverManagerDataSource connections(String options) {
+        var source = (DriverManagerDataSource)
+                Driver.POSTGRESQL.connections(database, database.host(), database.port(), Map.of());
+        source.setUrl(source.getUrl() + "&" + options);
+        return source;
+    }
+}

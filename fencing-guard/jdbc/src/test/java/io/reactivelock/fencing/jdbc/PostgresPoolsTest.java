@@ -1,0 +1,16 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.fencing.r2dbc.Database;
+import java.util.Map;
+
+class PostgresPoolsTest extends EvictionContract {
+    PostgresPoolsTest() {
+        super(
+                Database.shared(),
+                Driver.POSTGRESQL.connections(
+                        Database.shared(),
+                        Database.shared().host(),
+                        Database.shared().port(),
+                        Map.of()));
+    }
+}
