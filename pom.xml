@@ -296,6 +296,11 @@
       </dependency>
       <dependency>
         <groupId>io.r2dbc</groupId>
+        <artifactId>r2dbc-spi-test</artifactId>
+        <version>${r2dbc-spi.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.r2dbc</groupId>
         <artifactId>r2dbc-pool</artifactId>
         <version>${r2dbc-pool.version}</version>
       </dependency>

@@ -93,6 +93,12 @@
       <artifactId>r2dbc-pool</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- the TCK, which brings Spring's JDBC for its fixtures -->
+    <dependency>
+      <groupId>io.r2dbc</groupId>
+      <artifactId>r2dbc-spi-test</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.mariadb</groupId>
       <artifactId>r2dbc-mariadb</artifactId>

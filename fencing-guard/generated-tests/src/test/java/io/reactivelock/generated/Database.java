@@ -123,10 +123,15 @@ public final class Database implements AutoCloseable {
     }
 
     public ConnectionPool r2dbcPool(String first, int size) {
-        return new ConnectionPool(ConnectionPoolConfiguration.builder(new Prepared(first))
+        return new ConnectionPool(ConnectionPoolConfiguration.builder(r2dbcFactory("", List.of(first)))
                 .initialSize(0)
                 .maxSize(size)
                 .build());
+    }
+
+    /** Returns the driver's factory with further options in its URL. Each session starts with the given statements. */
+    public ConnectionFactory r2dbcFactory(String options, List<String> first) {
+        return new Prepared(ConnectionFactories.get(options.isEmpty() ? r2dbcUrl : r2dbcUrl + "&" + options), first);
     }
 
     /** Returns a pool of one connection, which starts its session with the given statement. */
@@ -165,20 +170,21 @@ public final class Database implements AutoCloseable {
         Patience.await("the end of Vert.x", vertx.close());
     }
 
-    /** Runs a first statement on each new connection. A pool's own hook would run for each borrower. */
-    private final class Prepared implements ConnectionFactory {
-        private final ConnectionFactory driver = ConnectionFactories.get(r2dbcUrl);
-        private final String first;
+    /** Runs the first statements on each new connection. A pool's own hook would run for each borrower. */
+    private static final class Prepared implements ConnectionFactory {
+        private final ConnectionFactory driver;
+        private final List<String> first;
 
-        Prepared(String first) {
+        Prepared(ConnectionFactory driver, List<String> first) {
+            this.driver = driver;
             this.first = first;
         }
 
         @Override
         public Mono<? extends io.r2dbc.spi.Connection> create() {
             return Mono.from(driver.create())
-                    .delayUntil(connection -> Flux.from(
-                                    connection.createStatement(first).execute())
+                    .delayUntil(connection -> Flux.fromIterable(first)
+                            .concatMap(sql -> connection.createStatement(sql).execute())
                             .concatMap(Result::getRowsUpdated));
         }
 

@@ -219,7 +219,7 @@ final class Tables {
     List<String> restoring() {
         List<String> statements = new ArrayList<>(
                 isPostgres
-                        ? List.of("RESET ROLE; RESET ALL; CLOSE ALL")
+                        ? List.of("RESET ROLE", "RESET ALL", "CLOSE ALL")
                         : List.of(
                                 "SET autocommit = 1, @mine = NULL",
                                 "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ WRITE",

@@ -1,0 +1,124 @@
+package io.reactivelock.generated.connections;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.IsolationLevel;
+import io.r2dbc.spi.Result;
+import io.reactivelock.Lease;
+import io.reactivelock.generated.Patience;
+import java.util.ArrayList;
+import java.util.List;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+/** An application with r2dbc-pool, whose connections are checked under a lease. */
+final class R2dbcClient implements Client<R2dbcSide> {
+    private final Tables tables;
+    private final Wrapping wrapping;
+    private final OpenConnections opened;
+    private final ConnectionPool pool;
+    private final FencedFactory fenced;
+    private final IsolationLevel isolation;
+    private final String newSession;
+
+    R2dbcClient(Tables tables, Wrapping wrapping, String options) {
+        this.tables = tables;
+        this.wrapping = wrapping;
+        this.opened = new OpenConnections(tables.database().r2dbcFactory(options, tables.opening()));
+        this.pool = new ConnectionPool(ConnectionPoolConfiguration.builder(opened)
+                .initialSize(0)
+                .maxSize(CONNECTIONS)
+                .build());
+        this.fenced = new FencedFactory(pool, wrapping.options());
+        Connection first = await(pool.create());
+        this.isolation = first.getTransactionIsolationLevel();
+        this.newSession = await(ofSession(first));
+        await(Mono.from(first.close()));
+    }
+
+    private static <T> T await(Mono<T> reply) {
+        return Patience.await("a reply", reply);
+    }
+
+    @Override
+    public void advance(Lease lease) {
+        fenced.advance(lease);
+    }
+
+    @Override
+    public void run(Lease lease, Program<R2dbcSide> program) throws Exception {
+        if (lease == null) {
+            program.run(side -> new R2dbcSide(side, await(pool.create()), Context.empty()));
+            return;
+        }
+        Mono<Connection> borrowed = wrapping.isGuard()
+                ? fenced.create(lease)
+                : pool.create().map(bare -> wrapping.control(Connection.class, bare, Mono.empty()));
+        program.run(side -> new R2dbcSide(side, await(borrowed), lease.putInto(Context.empty())));
+    }
+
+    @Override
+    public List<Returned> recover(boolean commits, boolean asksDriver) {
+        List<Connection> all = new ArrayList<>();
+        while (all.size() < CONNECTIONS) {
+            all.add(await(pool.create()));
+        }
+        return await(Flux.fromIterable(all)
+                .flatMap(connection -> recover(connection, commits, asksDriver).delayUntil(done -> connection.close()))
+                .collectList());
+    }
+
+    /** These drivers deny auto-commit during a transaction, so the end of one tells both facts apart. */
+    private Mono<Returned> recover(Connection connection, boolean commits, boolean asksDriver) {
+        boolean wasAutoCommit = connection.isAutoCommit();
+        Mono<Void> end = wasAutoCommit ? Mono.empty() : execute(connection, List.of(commits ? "COMMIT" : "ROLLBACK"));
+        return end.then(Mono.defer(() -> {
+            boolean isManual = !connection.isAutoCommit();
+            return changes(connection)
+                    .delayUntil(settings -> settings.isEmpty() && !isManual && !asksDriver
+                            ? Mono.empty()
+                            : restore(connection))
+                    .map(settings -> new Returned(isManual, !wasAutoCommit && !isManual, settings));
+        }));
+    }
+
+    private Mono<String> changes(Connection connection) {
+        return ofSession(connection).map(settings -> settings.equals(newSession) ? "" : settings);
+    }
+
+    private Mono<Void> restore(Connection connection) {
+        return Flux.concat(
+                        Mono.defer(() -> Mono.from(connection.setAutoCommit(true))),
+                        Mono.defer(() -> isolation.equals(connection.getTransactionIsolationLevel())
+                                ? Mono.empty()
+                                : Mono.from(connection.setTransactionIsolationLevel(isolation))),
+                        execute(connection, tables.restoring()))
+                .then(changes(connection))
+                .flatMap(left -> left.isEmpty()
+                        ? Mono.empty()
+                        : Mono.error(new IllegalStateException(
+                                "the connection keeps the settings " + left + " in place of " + newSession)));
+    }
+
+    private Mono<String> ofSession(Connection connection) {
+        return Flux.defer(() -> connection.createStatement(tables.settings()).execute())
+                .concatMap(result -> result.map((row, columns) -> R2dbcSide.describe(row)))
+                .single()
+                .map(settings -> settings + ", " + connection.getTransactionIsolationLevel().asSql());
+    }
+
+    private static Mono<Void> execute(Connection connection, List<String> statements) {
+        return Flux.fromIterable(statements)
+                .concatMap(sql -> connection.createStatement(sql).execute())
+                .concatMap(Result::getRowsUpdated)
+                .then();
+    }
+
+    @Override
+    public void close() {
+        opened.closeAll();
+        pool.disposeLater().onErrorComplete().subscribe();
+    }
+}

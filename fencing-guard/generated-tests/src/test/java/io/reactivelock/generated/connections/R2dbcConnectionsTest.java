@@ -1,0 +1,59 @@
+package io.reactivelock.generated.connections;
+
+import io.reactivelock.generated.Pair;
+import io.reactivelock.generated.Server;
+import io.reactivelock.testservers.MySqlExtension;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.PostgresExtension;
+import java.util.List;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The contract on each R2DBC driver. */
+class R2dbcConnectionsTest {
+    @Nested
+    class OnPostgres extends OnDriver {
+        @RegisterExtension
+        static final PostgresExtension SERVER = new PostgresExtension();
+
+        OnPostgres() {
+            super(new Pair(Server.POSTGRESQL, "r2dbc-postgresql"));
+        }
+    }
+
+    @Nested
+    class OnMariaDb extends OnDriver {
+        @RegisterExtension
+        static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
+
+        OnMariaDb() {
+            super(new Pair(Server.MARIADB, "r2dbc-mariadb"));
+        }
+    }
+
+    @Nested
+    class OnMySql extends OnDriver {
+        @RegisterExtension
+        static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);
+
+        OnMySql() {
+            super(new Pair(Server.MYSQL, "r2dbc-mysql"));
+        }
+    }
+
+    abstract static class OnDriver extends ConnectionContract<R2dbcSide> {
+        OnDriver(Pair pair) {
+            super(pair, R2dbcCalls::vocabulary);
+        }
+
+        @Override
+        List<String> slowExport() {
+            return List.of(
+                    "beginTransaction()",
+                    "getRowsUpdated() of a bound update",
+                    "open cursor SELECT abs(n) FROM item_# ORDER BY id",
+                    "read the rest of the cursor",
+                    "commitTransaction()");
+        }
+    }
+}
