@@ -2,19 +2,25 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.sql.Blob;
+import java.sql.Clob;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Types;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +28,21 @@ import org.jspecify.annotations.Nullable;
  * JDBC's methods, and a subclass decides what may be sent. Only {@code unwrap} returns an object of the driver.
  */
 abstract class ConnectionHandle {
+    private static final @Nullable Object[] NO_ARGUMENTS = {null};
+
+    /** The questions about a database that a driver answers with a query, although they return no rows. */
+    private static final Set<String> QUERIES = Set.of(
+            "getSQLKeywords",
+            "getDefaultTransactionIsolation",
+            "getMaxColumnsInIndex",
+            "getMaxCatalogNameLength",
+            "getMaxColumnNameLength",
+            "getMaxCursorNameLength",
+            "getMaxProcedureNameLength",
+            "getMaxSchemaNameLength",
+            "getMaxTableNameLength",
+            "getMaxUserNameLength");
+
     final Connection real;
     private @Nullable Connection proxy;
 
@@ -30,14 +51,20 @@ abstract class ConnectionHandle {
     }
 
     /** Runs the application's SQL, which is several texts for a batch. */
-    abstract @Nullable Object execute(@Nullable Statement running, List<String> sql, Call<?> call) throws SQLException;
+    abstract @Nullable Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Call<?> call)
+            throws SQLException;
 
-    /**
-     * Runs a call that belongs to a transaction, if auto-commit is off.
-     *
-     * @param exposes whether the application gets an object of the driver, through which it can write unseen
-     */
-    abstract @Nullable Object join(boolean exposes, Call<?> call) throws SQLException;
+    /** Runs a call without SQL that belongs to the transaction, such as a savepoint or the change of a result's row. */
+    abstract @Nullable Object join(UserStatement effect, Call<?> call) throws SQLException;
+
+    /** Runs a call in which a driver may query the server, and so may begin a transaction if auto-commit is off. */
+    abstract @Nullable Object ask(Call<?> call) throws SQLException;
+
+    /** Runs a call that returns an object of the driver, through which the application can write unseen. */
+    @Nullable
+    Object expose(Call<?> call) throws SQLException {
+        return ask(call);
+    }
 
     /** Runs a call that may use the network, but neither writes nor begins a transaction. */
     abstract @Nullable Object pass(Call<?> call) throws SQLException;
@@ -47,6 +74,20 @@ abstract class ConnectionHandle {
 
     /** Tells whether a result needs a stand-in even if it cannot write. That costs time for each row. */
     abstract boolean watchesResults();
+
+    /** Returns the text to send for that of a plain statement. */
+    String textFor(String sql) throws SQLException {
+        return sql;
+    }
+
+    /** Returns the warnings of a statement, or of the connection for null. */
+    @Nullable
+    Object warnings(@Nullable Statement of, Call<?> call) throws SQLException {
+        return call.run();
+    }
+
+    /** Learns that the application has read or closed the result of a statement. */
+    void resultEnded(Statement of) throws SQLException {}
 
     /** Returns the connection for the application. Call it once, before the connection is shared. */
     final Connection proxy() {
@@ -73,7 +114,7 @@ abstract class ConnectionHandle {
             this.target = target;
         }
 
-        abstract @Nullable Object call(Object self, Method method, @Nullable Object first, Call<?> call)
+        abstract @Nullable Object call(Object self, Method method, @Nullable Object[] arguments, Call<?> call)
                 throws SQLException;
 
         final Object as(Class<?> type) {
@@ -92,8 +133,8 @@ abstract class ConnectionHandle {
                     case "hashCode" -> System.identityHashCode(self);
                     case "toString", "isWrapperFor", "isClosed" -> call.run();
                     case "getConnection" -> proxy;
-                    case "unwrap" -> first instanceof Class<?> type && type.isInstance(self) ? self : join(true, call);
-                    default -> call(self, method, first, call);
+                    case "unwrap" -> first instanceof Class<?> type && type.isInstance(self) ? self : expose(call);
+                    default -> call(self, method, arguments == null ? NO_ARGUMENTS : arguments, call);
                 };
             } catch (FencingException e) {
                 throw JdbcCalls.asSql(e);
@@ -128,21 +169,36 @@ abstract class ConnectionHandle {
 
         @Override
         @Nullable
-        Object call(Object self, Method method, @Nullable Object first, Call<?> call) throws SQLException {
+        Object call(Object self, Method method, @Nullable Object[] arguments, Call<?> call) throws SQLException {
+            Object first = arguments[0];
             return switch (method.getName()) {
-                // PostgreSQL's driver writes a large object when it is bound, so the transaction begins here
                 case "createStatement", "prepareStatement", "prepareCall" ->
                     new OfStatement(
-                                    (Statement) Objects.requireNonNull(join(false, call)),
+                                    (Statement) Objects.requireNonNull(pass(call)),
                                     first instanceof String sql ? sql : null)
                             .as(method.getReturnType());
                 case "getMetaData" -> new OfMetaData(Objects.requireNonNull(pass(call))).as(DatabaseMetaData.class);
-                case "setSavepoint", "getSchema", "setSchema" -> join(false, call);
+                case "setSavepoint" -> join(UserStatement.JOINING, call);
+                case "setSchema", "setCatalog" -> join(UserStatement.NONE.then(StatementKind.SCHEMA), call);
+                case "getWarnings" -> warnings(null, () -> pass(call));
                 case "rollback" -> first == null ? control("rollback", null, call) : pass(call);
                 case "commit", "setAutoCommit", "getAutoCommit", "setReadOnly", "close" ->
                     control(method.getName(), first, call);
                 case "abort" -> call.run();
-                default -> pass(call);
+                case "clearWarnings",
+                        "isReadOnly",
+                        "isValid",
+                        "getTransactionIsolation",
+                        "setTransactionIsolation",
+                        "getHoldability",
+                        "setHoldability",
+                        "getNetworkTimeout",
+                        "setNetworkTimeout",
+                        "createArrayOf",
+                        "releaseSavepoint",
+                        "beginRequest",
+                        "endRequest" -> pass(call);
+                default -> ask(call);
             };
         }
     }
@@ -154,10 +210,10 @@ abstract class ConnectionHandle {
 
         @Override
         @Nullable
-        Object call(Object self, Method method, @Nullable Object first, Call<?> call) throws SQLException {
-            return method.getReturnType() == ResultSet.class && join(false, call) instanceof ResultSet rows
-                    ? new OfResult(rows, null, "").as(ResultSet.class)
-                    : call.run();
+        Object call(Object self, Method method, @Nullable Object[] arguments, Call<?> call) throws SQLException {
+            boolean isQuery = method.getReturnType() == ResultSet.class || QUERIES.contains(method.getName());
+            Object value = isQuery ? ask(call) : call.run();
+            return value instanceof ResultSet rows ? new OfResult(rows, null, null).as(ResultSet.class) : value;
         }
     }
 
@@ -165,7 +221,6 @@ abstract class ConnectionHandle {
         private final Statement statement;
         private final @Nullable String prepared;
         private final List<String> batch = new ArrayList<>(0);
-        private String last = "";
 
         OfStatement(Statement statement, @Nullable String prepared) {
             super(statement);
@@ -175,15 +230,25 @@ abstract class ConnectionHandle {
 
         @Override
         @Nullable
-        Object call(Object self, Method method, @Nullable Object first, Call<?> call) throws SQLException {
+        Object call(Object self, Method method, @Nullable Object[] arguments, Call<?> call) throws SQLException {
             Object value = switch (method.getName()) {
                 case "execute", "executeQuery", "executeUpdate", "executeLargeUpdate" -> {
-                    last = first instanceof String sql ? sql : String.valueOf(prepared);
-                    yield execute(statement, List.of(last), call);
+                    if (arguments[0] instanceof String sql) {
+                        arguments[0] = textFor(sql);
+                    }
+                    yield execute(
+                            statement,
+                            List.of(arguments[0] instanceof String sql ? sql : String.valueOf(prepared)),
+                            false,
+                            call);
                 }
+                // PostgreSQL's driver writes a large object when it is bound
+                case "setBlob", "setClob" -> join(UserStatement.JOINING, call);
+                case "setObject" -> isLargeObject(arguments) ? join(UserStatement.JOINING, call) : call.run();
+                case "getWarnings" -> warnings(statement, call);
                 case "executeBatch", "executeLargeBatch" -> executeBatch(call);
                 case "addBatch" -> {
-                    if (first instanceof String sql) {
+                    if (arguments[0] instanceof String sql) {
                         batch.add(sql);
                     }
                     yield call.run();
@@ -193,13 +258,23 @@ abstract class ConnectionHandle {
                     yield call.run();
                 }
                 case "getMoreResults", "getMetaData", "getParameterMetaData" -> pass(call);
-                case "close" -> closing(call);
+                case "close" -> {
+                    closing(call);
+                    resultEnded(statement);
+                    yield null;
+                }
                 default -> call.run();
             };
             return value instanceof ResultSet rows
                             && (watchesResults() || statement.getResultSetConcurrency() == ResultSet.CONCUR_UPDATABLE)
-                    ? new OfResult(rows, self, last).as(ResultSet.class)
+                    ? new OfResult(rows, self, statement).as(ResultSet.class)
                     : value;
+        }
+
+        private static boolean isLargeObject(@Nullable Object[] arguments) {
+            return arguments[1] instanceof Blob
+                    || arguments[1] instanceof Clob
+                    || (arguments.length > 2 && Objects.equals(arguments[2], Types.BLOB));
         }
 
         /** A refused batch stays in the driver, so its texts stay here too. */
@@ -208,7 +283,7 @@ abstract class ConnectionHandle {
             if (prepared != null) {
                 texts.add(prepared);
             }
-            return execute(statement, texts, () -> {
+            return execute(statement, texts, true, () -> {
                 batch.clear();
                 return call.run();
             });
@@ -217,25 +292,32 @@ abstract class ConnectionHandle {
 
     private final class OfResult extends StandIn {
         private final @Nullable Object statement;
-        private final String query;
+        private final @Nullable Statement ofDriver;
 
-        OfResult(ResultSet rows, @Nullable Object statement, String query) {
+        OfResult(ResultSet rows, @Nullable Object statement, @Nullable Statement ofDriver) {
             super(rows);
             this.statement = statement;
-            this.query = query;
+            this.ofDriver = ofDriver;
         }
 
         @Override
         @Nullable
-        Object call(Object self, Method method, @Nullable Object first, Call<?> call) throws SQLException {
+        Object call(Object self, Method method, @Nullable Object[] arguments, Call<?> call) throws SQLException {
             return switch (method.getName()) {
                 case "getStatement" -> statement;
-                // the query names the table, which may be an enforced one
-                case "insertRow", "updateRow", "deleteRow" -> execute(null, List.of("UPDATE " + query), call);
-                case "next", "refreshRow" -> pass(call);
-                case "close" -> closing(call);
+                case "insertRow", "updateRow", "deleteRow" -> join(UserStatement.WRITING, call);
+                case "refreshRow" -> pass(call);
+                case "next" -> ending(pass(call));
+                case "close" -> ending(closing(call));
                 default -> call.run();
             };
+        }
+
+        private @Nullable Object ending(@Nullable Object hasRow) throws SQLException {
+            if (ofDriver != null && !Boolean.TRUE.equals(hasRow)) {
+                resultEnded(ofDriver);
+            }
+            return hasRow;
         }
     }
 }

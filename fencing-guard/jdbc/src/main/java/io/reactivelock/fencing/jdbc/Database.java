@@ -9,6 +9,7 @@ import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.SqlGuard;
 import java.util.Collections;
 import java.util.List;
@@ -49,8 +50,7 @@ final class Database {
         return guard;
     }
 
-    /** The thread is the scope that a transaction shares with those inside it, as for REQUIRES_NEW. */
-    ApplicationTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases) {
+    ApplicationTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases, SessionNotes notes) {
         for (BoundLease bound : leases) {
             guard.fenced(bound.lease().name(), bound.lease().token());
         }
@@ -58,7 +58,7 @@ final class Database {
         if (chain == null) {
             throw FencedTransaction.refusal(leases, "its token names no lock, so no fence can check it");
         }
-        return chain.on(session, Thread.currentThread());
+        return chain.on(session, notes);
     }
 
     boolean hasAdvanced(String resource, FencingToken token) {

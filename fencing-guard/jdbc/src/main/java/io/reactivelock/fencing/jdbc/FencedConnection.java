@@ -2,53 +2,72 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.StatementText;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
-import io.reactivelock.fencing.jdbc.JdbcCalls.Step;
+import java.sql.BatchUpdateException;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Objects;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * An application's connection. It can be borrowed before a lock and outlast it, so each transaction asks the thread
- * for its leases. (W3)
+ * for its leases. The driver keeps the application's mode of auto-commit, except during one checked statement. (W3)
  *
  * <pre>
- * the connection has      a statement under leases             a statement without
- * ----------------------  -----------------------------------  ----------------------
- * auto-commit             a read follows the advance; a write  passes
- *                         gets a checked transaction
- * no transaction yet      advances, and begins a fenced one    passes, and begins one
- * a fenced transaction    joins, unless it has a further one   joins
- * another transaction     is refused                           passes
+ * the connection has            a statement under leases             a statement without
+ * ----------------------------  -----------------------------------  ----------------------
+ * auto-commit                   a read follows the advance; a write  passes
+ *                               gets a checked transaction
+ * no transaction yet            advances, begins and enters          passes, and begins one
+ * a fenced transaction          joins, unless it has a further one   joins
+ * one that the driver began     enters, if no advance is due         passes
+ * one from before the lock      is refused; its commit is checked    passes
  * </pre>
  *
  * <p>A thread that gets this connection from a holder has that holder's leases on it.
  */
 final class FencedConnection extends ConnectionHandle {
+    private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
     private static final Pattern CALL_ESCAPE = Pattern.compile("^\\s*+\\{\\s*+(?:\\?\\s*+=)?");
-    private static final UserStatement UNSEEN = new UserStatement(StatementKind.QUERY, "");
+
+    /** The fetch size with which Connector/J streams a result. It refuses all other statements meanwhile. */
+    private static final int EXCLUSIVE_STREAM = Integer.MIN_VALUE;
+
+    private static final UserStatement UNREAD_SETTING =
+            UserStatement.NONE.then(List.of(StatementKind.SCHEMA, StatementKind.MODE));
 
     private final LazyDatabase lazyDatabase;
+    private final SessionNotes notes = new SessionNotes();
     private final Lock turn = new ReentrantLock();
 
     // Guarded by turn
     private @Nullable FencedTransaction transaction;
     private boolean hasOtherTransaction;
     private boolean isReadOnly;
+    private boolean isExposed;
+    private boolean isEvicted;
     private List<BoundLease> lastLeases;
     private Thread lastHolder = Thread.currentThread();
+    private @Nullable Diagnostics kept;
 
-    /** The application's mode of auto-commit, while the driver's may differ. */
-    private @Nullable Boolean autoCommit;
+    /** A statement under a lease whose rows the application is still reading from the server. */
+    private @Nullable Statement streaming;
+
+    /** The effects of that statement, if it was sent in auto-commit and the guard has yet to commit it. */
+    private @Nullable UserStatement uncommitted;
 
     FencedConnection(Connection real, LazyDatabase lazyDatabase) {
         super(real);
@@ -69,28 +88,76 @@ final class FencedConnection extends ConnectionHandle {
         return own.isEmpty() && Thread.currentThread() != lastHolder ? lastLeases : own;
     }
 
+    /** A request that goes on after its lock, on another thread, may still load its entities. */
+    private boolean hasOutlived(List<BoundLease> leases) {
+        return ThreadLeases.fencedBy(lazyDatabase.source()).isEmpty()
+                && leases.stream().noneMatch(BoundLease::isHeld);
+    }
+
+    private boolean isPostgres() throws SQLException {
+        return lazyDatabase.of(real).product() == Product.POSTGRESQL;
+    }
+
     @Override
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
-    Object execute(@Nullable Statement running, List<String> sql, Call<?> call) throws SQLException {
-        return pass(() -> {
+    Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Call<?> call) throws SQLException {
+        return step(true, () -> {
             List<BoundLease> leases = leases();
-            return transaction == null && leases.isEmpty()
-                    ? unfenced(call)
-                    : fenced(leases, running, statement(sql), call);
+            if (transaction == null && leases.isEmpty()) {
+                return unfenced(sql, call);
+            }
+            SqlGuard<JdbcSession> guard = lazyDatabase.of(real).guard();
+            UserStatement statement = isBatch ? UserStatement.NONE.then(StatementKind.SERIES) : UserStatement.NONE;
+            for (String text : sql) {
+                statement = guard.read(statement, CALL_ESCAPE.matcher(text).replaceFirst(""));
+            }
+            return transaction == null && !statement.mayWrite() && hasOutlived(leases)
+                    ? unfenced(sql, call)
+                    : fenced(leases, running, statement, call);
         });
     }
 
     @Override
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
-    Object join(boolean exposes, Call<?> call) throws SQLException {
+    Object join(UserStatement effect, Call<?> call) throws SQLException {
+        return step(true, () -> {
+            List<BoundLease> leases = leases();
+            if (transaction != null || !(effect.mayWrite() ? leases.isEmpty() : hasOutlived(leases))) {
+                return fenced(leases, null, effect, call);
+            }
+            notes.sending(effect);
+            return call.run();
+        });
+    }
+
+    /** The advance needs a commit of its own, so it must precede a transaction that PostgreSQL's driver may begin. */
+    @Override
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
+    @Nullable
+    Object ask(Call<?> call) throws SQLException {
         return pass(() -> {
             List<BoundLease> leases = leases();
-            if (transaction != null || (!leases.isEmpty() && !isAutoCommit())) {
-                return fenced(leases, null, exposes ? UNSEEN : UserStatement.NONE, call);
+            if (transaction == null
+                    && !hasOutlived(leases)
+                    && !real.getAutoCommit()
+                    && isPostgres()
+                    && !hasBegunOnServer()) {
+                requireHeld(leases);
+                FencedTransaction advance = next(leases);
+                advance.open(false);
+                advance.restore();
             }
-            settle();
+            return call.run();
+        });
+    }
+
+    @Override
+    @Nullable
+    Object expose(Call<?> call) throws SQLException {
+        return ask(() -> {
+            isExposed = true;
             return call.run();
         });
     }
@@ -102,71 +169,134 @@ final class FencedConnection extends ConnectionHandle {
         try {
             return ThreadLeases.<@Nullable Object, SQLException>shielded(null, call::run);
         } finally {
+            forgetEndedTransaction();
             turn.unlock();
         }
     }
 
+    /** Runs a call that the guard may surround with statements, after it has caught up with the driver. */
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
+    private @Nullable Object step(boolean sends, Call<?> call) throws SQLException {
+        return pass(() -> {
+            if (sends && streaming != null && !streaming.isClosed() && streaming.getFetchSize() == EXCLUSIVE_STREAM) {
+                // The driver's refusal is the application's error. For a statement of the guard it would look like a
+                // loss.
+                try (Statement probe = real.createStatement()) {
+                    probe.execute("DO 0");
+                }
+            }
+            if (sends) {
+                endStream();
+            }
+            if (transaction != null && isPostgres() && !real.isClosed() && !hasBegunOnServer()) {
+                transaction.rollBack(); // a text or an object of the driver has ended it
+                forgetEndedTransaction();
+            }
+            return call.run();
+        });
+    }
+
+    private void forgetEndedTransaction() {
+        if (transaction != null && transaction.isOver()) {
+            isEvicted |= transaction.hasEvicted();
+            transaction = null;
+        }
+    }
+
+    private FencedTransaction next(List<BoundLease> leases) throws SQLException {
+        FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, notes);
+        transaction = next;
+        return next;
+    }
+
+    /** Only PostgreSQL's driver can tell. On MySQL, the advance finds an open transaction itself. */
+    private boolean hasBegunOnServer() throws SQLException {
+        return isPostgres() && new PgDriver(real).isInTransaction();
+    }
+
     @Override
     boolean watchesResults() {
-        return !ThreadLeases.all().isEmpty();
+        return transaction != null || !ThreadLeases.all().isEmpty();
     }
 
-    private UserStatement statement(List<String> sql) throws SQLException {
-        SqlGuard<JdbcSession> guard = lazyDatabase.of(real).guard();
-        return sql.stream()
-                .map(text -> guard.statement(CALL_ESCAPE.matcher(text).replaceFirst("")))
-                .reduce(UserStatement::and)
-                .orElse(UserStatement.NONE);
-    }
-
-    private @Nullable Object unfenced(Call<?> call) throws SQLException {
-        settle();
-        hasOtherTransaction = !real.getAutoCommit();
+    /** Looks only at the first word, because the database may be one that the guard does not know. */
+    private @Nullable Object unfenced(List<String> sql, Call<?> call) throws SQLException {
+        String last = sql.isEmpty() ? "" : sql.get(sql.size() - 1);
+        String verb = StatementText.verb(last);
+        notes.sending(verb.equals("set") || verb.equals("use") ? UNREAD_SETTING : UserStatement.NONE);
+        hasOtherTransaction = switch (verb) {
+            case "begin", "start" -> true;
+            case "commit", "rollback" -> !StatementText.endsTransaction(last);
+            default -> hasOtherTransaction || !real.getAutoCommit();
+        };
         return call.run();
     }
 
     private @Nullable Object fenced(
             List<BoundLease> leases, @Nullable Statement running, UserStatement statement, Call<?> call)
             throws SQLException {
-        FencedTransaction open = transaction;
-        StatementKind kind = statement.kind();
-        if (kind == StatementKind.CONTROL) {
-            throw FencedTransaction.refusal(
-                    open == null ? leases : open.leases, "begin and commit with the methods of the connection");
-        }
-        if (open != null) {
-            if (!open.leases.containsAll(leases)) {
-                throw FencedTransaction.begunEarlier(leases);
+        Boolean autoCommit = statement.autoCommit();
+        if (autoCommit != null) {
+            if (autoCommit) {
+                commitOpenTransaction();
             }
-            return open.execute(running, statement, call);
+            setAutoCommit(autoCommit);
+            return call.run();
         }
-        // a request that goes on after its lock, on another thread, may still load its entities
-        if (kind == StatementKind.READ
-                && ThreadLeases.fencedBy(lazyDatabase.source()).isEmpty()
-                && leases.stream().noneMatch(BoundLease::isHeld)) {
-            return unfenced(call);
-        }
-        requireHeld(leases);
-        if (hasOtherTransaction) {
+        FencedTransaction open = transaction;
+        boolean isAlone = open == null && real.getAutoCommit() && !hasBegunOnServer();
+        if (open == null) {
+            open = start(leases, statement, isAlone);
+        } else if (!open.leases.containsAll(leases)) {
             throw FencedTransaction.begunEarlier(leases);
         }
-        boolean isAlone = isAutoCommit();
-        autoCommit = isAlone;
-        FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, isReadOnly);
-        if (isAlone && (kind == StatementKind.READ || kind == StatementKind.OUTSIDE)) {
-            next.standAlone(kind == StatementKind.OUTSIDE);
-            settle();
-            return StatementCancel.<@Nullable Object>atLoss(leases, running, () -> {
-                requireHeld(leases);
-                return call.run();
-            });
+        if (!isAlone) {
+            open.requireCheckable(statement, false);
+            open.before(statement, isReadOnly());
         }
-        next.begin();
-        if (isAlone) {
-            return alone(next, running, statement, call);
+        notes.sending(statement);
+        if (open.watches(statement, isAlone)) {
+            return watched(open, running, statement, isAlone, call);
         }
+        try {
+            Object result = open.send(running, statement, call);
+            streaming = running != null && running.getFetchSize() == EXCLUSIVE_STREAM ? running : null;
+            return result;
+        } finally {
+            if (isAlone) {
+                open.restore();
+            }
+        }
+    }
+
+    private FencedTransaction start(List<BoundLease> leases, UserStatement statement, boolean isAlone)
+            throws SQLException {
+        requireHeld(leases);
+        boolean hasBegun = hasBegunOnServer();
+        hasOtherTransaction &= hasBegun || !isPostgres();
+        if (hasOtherTransaction
+                || (hasBegun && !lazyDatabase.of(real).toAdvance(leases).isEmpty())) {
+            throw FencedTransaction.begunEarlier(leases);
+        }
+        FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, notes);
+        next.requireCheckable(statement, isAlone);
         transaction = next;
-        return next.execute(running, statement, call);
+        if (hasBegun) {
+            next.adopt();
+        } else if (isAlone) {
+            next.beforeAlone(statement);
+        } else {
+            // PostgreSQL's driver begins a read-only transaction in its own way, and a mode must precede the entry
+            boolean isReadOnly = isReadOnly();
+            next.open(statement.needsEntry(isReadOnly)
+                    && !(isPostgres() && (isReadOnly || statement.has(StatementKind.MODE))));
+        }
+        return next;
+    }
+
+    /** Connector/J would ask the server. */
+    private boolean isReadOnly() throws SQLException {
+        return isPostgres() ? real.isReadOnly() : isReadOnly;
     }
 
     private static void requireHeld(List<BoundLease> leases) {
@@ -177,111 +307,208 @@ final class FencedConnection extends ConnectionHandle {
         }
     }
 
-    /** Reads the whole result, because the commit would close a cursor. */
-    private static @Nullable Object alone(
-            FencedTransaction own, @Nullable Statement running, UserStatement statement, Call<?> call)
+    /**
+     * Sends a statement, and takes the guard's step after it. On MySQL, a query that streams is committed at its last
+     * row. Any other result is read before the commit, as PostgreSQL's driver does in auto-commit anyway.
+     */
+    private @Nullable Object watched(
+            FencedTransaction own, @Nullable Statement running, UserStatement statement, boolean isAlone, Call<?> call)
             throws SQLException {
-        AtomicReference<@Nullable Object> result = new AtomicReference<>();
-        own.orRollBack(() -> {
-            int fetchSize = running == null ? 0 : running.getFetchSize();
-            if (running == null || fetchSize == 0) {
-                result.set(own.execute(running, statement, call));
-                return;
-            }
+        int fetchSize = running == null || running.isClosed() ? 0 : running.getFetchSize();
+        boolean streams = fetchSize != 0
+                && isAlone
+                && !isPostgres()
+                && statement.weight() == StatementKind.QUERY
+                && statement.boundary() == null;
+        Object result;
+        try {
+            result = own.send(
+                    running,
+                    statement,
+                    running == null || streams || fetchSize == 0 ? call : whole(running, fetchSize, call));
+        } catch (SQLException | RuntimeException e) {
+            after(own, running, statement, e);
+            throw e;
+        }
+        if (streams && (result instanceof ResultSet || Boolean.TRUE.equals(result))) {
+            streaming = running;
+            uncommitted = statement;
+        } else {
+            after(own, running, statement, null);
+        }
+        return result;
+    }
+
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
+    private static Call<?> whole(Statement running, int fetchSize, Call<?> call) {
+        return () -> {
             running.setFetchSize(0);
             try {
-                result.set(own.execute(running, statement, call));
+                return call.run();
             } finally {
                 running.setFetchSize(fetchSize);
             }
+        };
+    }
+
+    /** A refused commit outranks the statement's own error, because the counts of a failed batch would be untrue. */
+    private void after(
+            FencedTransaction own, @Nullable Statement running, UserStatement statement, @Nullable Exception failure)
+            throws SQLException {
+        try {
+            kept = running == null || isPostgres() || own.hasEvicted() || running.isClosed()
+                    ? null
+                    : Diagnostics.of(real, running);
+        } catch (SQLException e) {
+            kept = null;
+            LOG.debug("Could not read the warnings of a statement; its commit reports a lost connection", e);
+        }
+        try {
+            own.after(statement, failure != null);
+        } catch (SQLException | RuntimeException e) {
+            if (failure == null || failure instanceof BatchUpdateException) {
+                throw e;
+            }
+            FencedTransaction.suppress(failure, e);
+        }
+    }
+
+    @Override
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
+    void resultEnded(Statement of) throws SQLException {
+        pass(() -> {
+            if (of == streaming) {
+                endStream();
+            }
+            return null;
         });
-        own.commit();
-        return result.get();
+    }
+
+    private void endStream() throws SQLException {
+        Statement running = streaming;
+        UserStatement statement = uncommitted;
+        streaming = null;
+        uncommitted = null;
+        if (statement != null && transaction != null) {
+            after(transaction, running, statement, null);
+            forgetEndedTransaction();
+        }
+    }
+
+    @Override
+    String textFor(String sql) throws SQLException {
+        Diagnostics last = notes.hasLostCounts() && !leases().isEmpty() ? kept : null;
+        return last == null
+                ? sql
+                : Objects.requireNonNullElse(lazyDatabase.of(real).guard().withRowCount(sql, last.rows()), sql);
+    }
+
+    @Override
+    @Nullable
+    Object warnings(@Nullable Statement of, Call<?> call) throws SQLException {
+        Object current = call.run();
+        Diagnostics last = notes.hasLostCounts() ? kept : null;
+        if (last == null) {
+            return current;
+        }
+        return of == null ? last.ofConnection() : last.ofStatement();
     }
 
     @Override
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
     Object control(String method, @Nullable Object argument, Call<?> call) throws SQLException {
-        return pass(() -> {
-            switch (method) {
-                case "getAutoCommit" -> {
-                    return isAutoCommit();
-                }
-                case "setAutoCommit" -> setAutoCommit(Boolean.TRUE.equals(argument));
-                case "setReadOnly" -> {
-                    call.run();
-                    isReadOnly = Boolean.TRUE.equals(argument);
-                }
-                case "close" -> close();
-                default -> end(method.equals("commit"), call::run);
-            }
-            return null;
-        });
-    }
-
-    private boolean isAutoCommit() throws SQLException {
-        return autoCommit != null ? autoCommit : real.getAutoCommit();
+        return switch (method) {
+            case "getAutoCommit" -> pass(() -> transaction == null ? call.run() : transaction.isAutoCommit());
+            case "close" ->
+                pass(() -> {
+                    close();
+                    return null;
+                });
+            default ->
+                step(transaction != null, () -> {
+                    switch (method) {
+                        case "setAutoCommit" -> setAutoCommit(Boolean.TRUE.equals(argument));
+                        case "setReadOnly" -> {
+                            call.run();
+                            isReadOnly = Boolean.TRUE.equals(argument);
+                        }
+                        default -> end(method.equals("commit"), call);
+                    }
+                    return null;
+                });
+        };
     }
 
     private void setAutoCommit(boolean value) throws SQLException {
-        if (transaction != null) {
-            if (!value) {
-                return;
-            }
-            end(true, real::commit);
+        if (isEvicted) {
+            return;
         }
-        if (hasOtherTransaction || (autoCommit == null && leases().isEmpty())) {
-            real.setAutoCommit(value);
-            hasOtherTransaction &= !value;
-        } else {
-            autoCommit = value;
-            settleUnlessCostly();
-        }
-    }
-
-    private void end(boolean commits, Step ofDriver) throws SQLException {
-        FencedTransaction ending = transaction;
-        transaction = null;
-        if (ending != null) {
+        if (transaction != null && !value) {
+            transaction.stayManual();
+        } else if (transaction == null || !transaction.isAutoCommit()) {
+            boolean commits = value && (transaction != null || !real.getAutoCommit());
             if (commits) {
-                ending.commit();
-            } else {
-                ending.rollBack();
+                commitOpenTransaction();
             }
-            settleUnlessCostly();
-        } else if (!Boolean.FALSE.equals(autoCommit)) { // otherwise nothing was sent since the last end
-            settle();
-            try {
-                ofDriver.run();
-            } finally {
-                hasOtherTransaction = false;
-            }
+            real.setAutoCommit(value);
+            hasOtherTransaction &= !commits;
         }
     }
 
-    /** On MySQL, a change of the mode is a round trip, which a fenced transaction does not need. */
-    private void settleUnlessCostly() throws SQLException {
-        if (!real.isClosed() && lazyDatabase.of(real).product() == Product.POSTGRESQL) {
-            settle();
+    /** A framework rolls back after a failure, and would report an error of the rollback instead of that failure. */
+    private void end(boolean commits, Call<?> ofDriver) throws SQLException {
+        if (isEvicted && !commits) {
+            return;
         }
+        // in auto-commit, the driver decides whether it ends a transaction that a text has begun
+        boolean isRefused = !real.isClosed() && real.getAutoCommit() && (transaction != null || !commits);
+        if (!isRefused && commits && commitOpenTransaction()) {
+            return;
+        }
+        if (!isRefused && transaction != null) {
+            transaction.rollBack();
+            return;
+        }
+        ofDriver.run();
+        hasOtherTransaction = false;
     }
 
-    /** Gives the driver the application's mode of auto-commit. */
-    private void settle() throws SQLException {
-        if (autoCommit != null && autoCommit != real.getAutoCommit()) {
-            real.setAutoCommit(autoCommit);
+    /** Checks and commits a fenced transaction, or any other one that is open under leases. */
+    private boolean commitOpenTransaction() throws SQLException {
+        if (transaction == null && hasUnseenTransaction()) {
+            next(leases()).adopt();
         }
-        autoCommit = null;
+        if (transaction == null) {
+            return false;
+        }
+        hasOtherTransaction = false;
+        transaction.commit();
+        forgetEndedTransaction();
+        return true;
     }
 
+    /** Tells whether a holder has a transaction that the guard has not begun, such as that of a COPY. */
+    private boolean hasUnseenTransaction() throws SQLException {
+        if (hasOutlived(leases()) || real.isClosed()) {
+            return false;
+        }
+        return isPostgres()
+                ? hasBegunOnServer() && !real.getAutoCommit()
+                : hasOtherTransaction || (isExposed && !real.getAutoCommit());
+    }
+
+    /** Rolls back what is open under a lease, because some pools commit it, or pass it on to their next borrower. */
     private void close() throws SQLException {
         try (real) {
-            if (transaction != null) {
-                end(false, real::rollback);
+            if (streaming != null) {
+                streaming.close();
+                endStream();
             }
-            if (autoCommit != null && !real.isClosed()) {
-                settle();
+            if (transaction != null) {
+                transaction.rollBack();
+            } else if (hasUnseenTransaction() && !real.getAutoCommit()) {
+                real.rollback();
             }
         }
     }

@@ -4,9 +4,11 @@ import static io.reactivelock.fencing.jdbc.JdbcCalls.await;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
+import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
@@ -16,40 +18,42 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
- * A {@link ApplicationTransaction} on an application's connection, for a thread that waits for each step. It can leave the
- * driver in either mode of auto-commit, but never with a transaction after its end.
+ * An {@link ApplicationTransaction} on an application's connection, for a thread that waits for each step. At its end,
+ * the driver has the application's mode of auto-commit and no transaction, or the connection is evicted.
  */
 final class FencedTransaction {
+    private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
+
     final List<BoundLease> leases;
 
     private final Database database;
     private final Connection real;
-    private final boolean isReadOnly;
     private final JdbcSession session;
     private final ApplicationTransaction<JdbcSession> protocol;
 
-    /** On MySQL, the protocol's own statements begin and commit, so the driver's would only add round trips. */
-    private final boolean usesDriver;
+    /** The application's mode of auto-commit, while the guard has turned that of the driver off. */
+    private volatile @Nullable Boolean autoCommit;
 
     private boolean hasWritten;
+    private boolean isOver;
 
-    FencedTransaction(Database database, Connection real, List<BoundLease> leases, boolean isReadOnly)
+    FencedTransaction(Database database, Connection real, List<BoundLease> leases, SessionNotes notes)
             throws SQLException {
         this.database = database;
         this.real = real;
         this.leases = leases;
-        this.isReadOnly = isReadOnly;
         this.session = JdbcSession.ofCaller(database.pool(), real);
-        this.protocol = database.transaction(session, leases);
-        this.usesDriver = isReadOnly || database.product() != Product.MYSQL;
-        if (session.hasBegunOnServer()) {
-            throw begunEarlier(leases);
-        }
+        this.protocol = database.transaction(session, leases, notes);
     }
 
     static FencingGuardException begunEarlier(List<BoundLease> leases) {
@@ -62,72 +66,91 @@ final class FencedTransaction {
         return new FencingGuardException(Kind.PERMANENT, "statement under lock '" + name + "': " + reason, null);
     }
 
-    /** Prepares a statement that runs without a transaction, and ends. */
-    void standAlone(boolean compares) throws SQLException {
+    static FencingGuardException ended(BoundLease lease) {
+        lease.disturbed();
+        return refusal(List.of(lease), "the lease has ended, so nothing more is sent or committed");
+    }
+
+    boolean isOver() {
+        return isOver;
+    }
+
+    boolean hasEvicted() {
+        return protocol.isUnusable();
+    }
+
+    boolean isAutoCommit() throws SQLException {
+        Boolean own = autoCommit;
+        return own != null ? own : real.getAutoCommit();
+    }
+
+    /** Turns auto-commit off beyond the end of this transaction. */
+    void stayManual() throws SQLException {
+        if (autoCommit == null) {
+            real.setAutoCommit(false);
+        } else {
+            autoCommit = false;
+        }
+    }
+
+    void requireCheckable(UserStatement statement, boolean isAlone) {
+        protocol.requireCheckable(statement, isAlone);
+    }
+
+    boolean watches(UserStatement statement, boolean isAlone) {
+        return protocol.watches(statement, isAlone);
+    }
+
+    /** Prepares a statement for a connection in auto-commit. */
+    void beforeAlone(UserStatement statement) throws SQLException {
+        Mono<Void> stopAutoCommit = session.inTurn(() -> {
+            autoCommit = true;
+            real.setAutoCommit(false);
+        });
+        start(due -> protocol.beforeAlone(statement, due, stopAutoCommit));
+    }
+
+    /** Advances the fences that are due on a connection without a transaction, and enters the next one if asked. */
+    void open(boolean enters) throws SQLException {
+        start(due -> enters ? protocol.open(due) : protocol.advance(due));
+    }
+
+    /** PostgreSQL's driver would put its own BEGIN ahead of the guard's text. Its change of the mode sends nothing. */
+    private void start(Function<SortedMap<String, FencingToken>, Mono<Void>> step) throws SQLException {
         orRollBack(() -> {
-            advance();
-            if (compares) {
+            boolean switches = database.product() == Product.POSTGRESQL && !real.getAutoCommit();
+            SortedMap<String, FencingToken> due = database.toAdvance(leases);
+            if (switches) {
                 real.setAutoCommit(true);
-                await(protocol.compare());
+            }
+            try {
+                await(database.advancing(due, leases, protocol.locate().then(Mono.defer(() -> step.apply(due)))));
+            } finally {
+                if (switches && !real.isClosed()) {
+                    real.setAutoCommit(false);
+                }
             }
         });
-        session.retire();
     }
 
-    /** A read-only transaction holds no row locks, so it needs no idle limit. */
-    void begin() throws SQLException {
-        Mono<Void> ofDriver = ofDriver(() -> real.setAutoCommit(false));
-        orRollBack(() -> {
-            if (isReadOnly) {
-                advance();
-                real.setAutoCommit(false);
-                return;
-            }
-            SortedMap<String, FencingToken> tokens = toAdvance();
-            await(
-                    tokens.isEmpty()
-                            ? protocol.begin(ofDriver, false)
-                            : database.advancing(tokens, leases, protocol.advanceAndBegin(tokens, ofDriver)));
-        });
+    /** Takes over a transaction that an object of the driver has begun. Only another connection can advance then. */
+    void adopt() throws SQLException {
+        SortedMap<String, FencingToken> due = database.toAdvance(leases);
+        Mono<Void> advance = due.isEmpty() ? Mono.empty() : database.guard().advance(due);
+        orRollBack(() -> await(database.advancing(due, leases, advance).then(Mono.defer(protocol::locate))));
     }
 
-    private void advance() throws SQLException {
-        SortedMap<String, FencingToken> tokens = toAdvance();
-        if (tokens.isEmpty()) {
-            return;
-        }
-        if (isReadOnly) {
-            real.setReadOnly(false);
-        }
-        Mono<Void> restore = isReadOnly ? session.inTurn(() -> real.setReadOnly(true)) : Mono.empty();
-        await(database.advancing(tokens, leases, protocol.advance(tokens))
-                .onErrorResume(e -> protocol.rollBack(end(real::rollback))
-                        .then(restore)
-                        .onErrorComplete()
-                        .then(Mono.error(e)))
-                .then(restore));
-    }
-
-    /** PostgreSQL's driver would put its own BEGIN ahead of the advance. */
-    private SortedMap<String, FencingToken> toAdvance() throws SQLException {
-        SortedMap<String, FencingToken> tokens = database.toAdvance(leases);
-        if (!tokens.isEmpty() && database.product() == Product.POSTGRESQL) {
-            real.setAutoCommit(true);
-        }
-        return tokens;
+    /** Prepares a statement inside the transaction. It queues behind an entry that the protocol has not waited for. */
+    void before(UserStatement statement, boolean isReadOnly) throws SQLException {
+        boolean rollsBack = statement.kinds().equals(Set.of(StatementKind.ROLLBACK));
+        await(protocol.before(statement, isReadOnly)
+                .then(session.drained())
+                .then(rollsBack ? Mono.empty() : protocol.unlessDoomed()));
     }
 
     @Nullable
-    Object execute(@Nullable Statement running, UserStatement statement, Call<?> call) throws SQLException {
-        StatementKind kind = statement.kind();
-        hasWritten |= kind == StatementKind.WRITE || kind == StatementKind.COMMITTING;
-        Mono<Void> unlessDoomed =
-                Mono.defer(() -> Mono.justOrEmpty(protocol.gate().failure()).flatMap(Mono::error));
-        // the protocol expects the statement to queue behind a check that it has not waited for
-        await(unlessDoomed
-                .then(protocol.before(statement))
-                .then(session.drained())
-                .then(unlessDoomed));
+    Object send(@Nullable Statement running, UserStatement statement, Call<?> call) throws SQLException {
+        hasWritten |= statement.weight().compareTo(StatementKind.WRITE) >= 0;
         try {
             return StatementCancel.<@Nullable Object>atLoss(
                     leases,
@@ -137,7 +160,9 @@ final class FencedTransaction {
                         return call.run();
                     }));
         } catch (SQLException e) {
-            protocol.gate().failed(e);
+            if (await(protocol.explain(statement, e)).orElse(e) instanceof FencingException own) {
+                throw noted(own);
+            }
             if (String.valueOf(e.getSQLState()).startsWith("08")) {
                 protocol.gate().doom(e); // a driver that reconnects would go on in a new session
             }
@@ -154,47 +179,93 @@ final class FencedTransaction {
         }
     }
 
-    static FencingGuardException ended(BoundLease lease) {
-        lease.disturbed();
-        return refusal(List.of(lease), "the lease has ended, so nothing more is sent or committed");
+    /** Follows a watched statement. The transaction is over afterwards, unless the application has one open. */
+    void after(UserStatement statement, boolean hasFailed) throws SQLException {
+        if (!protocol.mayCommit(statement)) {
+            orRollBack(this::requireNoLoss);
+        }
+        boolean staysOpen = ending(protocol.after(statement, hasFailed)).orElseThrow();
+        if (!hasFailed && statement.boundary() != StatementKind.ROLLBACK && (!staysOpen || statement.ends())) {
+            noteCommit();
+        }
+        if (!staysOpen) {
+            restore();
+        }
     }
 
     void commit() throws SQLException {
         orRollBack(this::requireNoLoss);
-        try {
-            await(protocol.commit(end(real::commit), end(real::rollback)).onErrorMap(protocol::ofCommit));
-        } catch (SQLException | RuntimeException e) {
-            if (e instanceof FencingGuardException failure && failure.isOutcomeUnknown()) {
-                leases.forEach(lease -> lease.maybeCommitted(failure));
-            }
-            // the protocol has read the fences after its rollback, which can begin another transaction
-            cleanUp(e, () -> {
-                session.retire();
-                if (!real.getAutoCommit()) {
-                    real.rollback();
-                }
-            });
-            throw e;
-        }
-        session.retire();
+        ending(protocol.commit(ofDriver(real::commit), ofDriver(real::rollback)).onErrorMap(protocol::ofCommit));
+        noteCommit();
+        restore();
+    }
+
+    private void noteCommit() {
         if (hasWritten) {
             leases.forEach(BoundLease::committed);
         }
     }
 
-    void rollBack() throws SQLException {
+    /** Waits for a step that has rolled back if it fails. */
+    private <T> Optional<T> ending(Mono<T> step) throws SQLException {
         try {
-            await(protocol.isUnusable() ? protocol.quiet() : protocol.rollBack(end(real::rollback)));
-        } finally {
-            if (protocol.isUnusable()) {
-                session.sever();
+            return await(step);
+        } catch (SQLException | RuntimeException e) {
+            noted(e);
+            try {
+                // the protocol has read the fences after its rollback, which can begin another transaction
+                if (!protocol.isUnusable() && !real.getAutoCommit()) {
+                    real.rollback();
+                }
+            } catch (SQLException | RuntimeException second) {
+                suppress(e, second);
+                protocol.giveUp();
             }
-            session.retire();
+            restore();
+            throw e;
         }
     }
 
+    private <E extends Exception> E noted(E error) {
+        if (error instanceof FencingGuardException failure && failure.isOutcomeUnknown()) {
+            leases.forEach(lease -> lease.maybeCommitted(failure));
+        }
+        return error;
+    }
+
+    void rollBack() throws SQLException {
+        try {
+            await(protocol.rollBack(ofDriver(real::rollback)));
+        } finally {
+            restore();
+        }
+    }
+
+    /** Ends this object, which has no transaction left. A failure here must not hide the outcome of a commit. */
+    void restore() throws SQLException {
+        Boolean own = autoCommit;
+        autoCommit = null;
+        isOver = true;
+        try {
+            if (own != null && !protocol.isUnusable()) {
+                // The server is in auto-commit again, and a driver must learn that before it can skip a change.
+                real.setAutoCommit(true);
+                if (!own) {
+                    real.setAutoCommit(false);
+                }
+            }
+        } catch (SQLException e) {
+            LOG.warn("Could not restore auto-commit after a transaction under a lock, so the connection is evicted", e);
+            protocol.giveUp();
+        }
+        if (protocol.isUnusable()) {
+            session.sever();
+        }
+        session.retire();
+    }
+
     /** Runs a step, and ends the transaction if it fails. */
-    void orRollBack(Step step) throws SQLException {
+    private void orRollBack(Step step) throws SQLException {
         try {
             step.run();
         } catch (ForeignTransactionException e) {
@@ -210,36 +281,18 @@ final class FencedTransaction {
         }
     }
 
-    private void cleanUp(Throwable failure, Step step) {
-        try {
-            if (!protocol.isUnusable()) {
-                step.run();
-                return;
-            }
-        } catch (SQLException | RuntimeException e) {
-            suppress(failure, e);
-        }
-        session.sever();
-    }
-
-    private static void suppress(Throwable failure, Throwable second) {
+    static void suppress(Throwable failure, Throwable second) {
         if (second != failure) {
             failure.addSuppressed(second);
         }
     }
 
-    /** Leaves PostgreSQL's driver in auto-commit, where a late keep-alive begins no transaction. */
-    private Mono<Void> end(Step step) {
-        return ofDriver(() -> {
-            real.setAutoCommit(false);
-            step.run();
-            if (database.product() == Product.POSTGRESQL) {
-                real.setAutoCommit(true);
+    /** A driver in auto-commit refuses to end a transaction, so the protocol ends one of its own with a text. */
+    private Mono<Void> ofDriver(Step end) {
+        return session.inTurn(() -> {
+            if (!real.getAutoCommit()) {
+                end.run();
             }
         });
-    }
-
-    private Mono<Void> ofDriver(Step step) {
-        return usesDriver ? session.inTurn(step) : Mono.empty();
     }
 }

@@ -135,7 +135,8 @@ final class JdbcSession implements SqlSession<JdbcSession> {
 
     /** Completes after the protocol's pending statements. */
     Mono<Void> drained() {
-        return Mono.defer(() -> pending.get() == 0 ? Mono.empty() : inTurn(() -> {}));
+        return Mono.defer(
+                () -> pending.get() == 0 ? Mono.empty() : inTurn(() -> {}).onErrorComplete());
     }
 
     private <T> Mono<T> ask(Call<T> call) {
@@ -160,7 +161,7 @@ final class JdbcSession implements SqlSession<JdbcSession> {
         }
     }
 
-    /** Sends nothing more, not even a keep-alive that is on its way. */
+    /** Sends nothing more. */
     void retire() throws SQLException {
         locked(() -> isRetired = true);
     }
@@ -205,6 +206,12 @@ final class JdbcSession implements SqlSession<JdbcSession> {
                         && !ofDriver.isClosed()
                         && (now() - lastUse < TRUSTED_MILLIS || jdbc.isValid(seconds)))
                 .onErrorReturn(SQLException.class, false);
+    }
+
+    /** JDBC's drivers for MySQL report a mistake of the caller like a lost connection, with no number of the server. */
+    @Override
+    public Mono<Boolean> hasEnded() {
+        return ask(() -> jdbc.isClosed() || ofDriver.isClosed()).onErrorReturn(SQLException.class, true);
     }
 
     @Override

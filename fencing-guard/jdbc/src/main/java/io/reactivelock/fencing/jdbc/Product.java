@@ -7,24 +7,19 @@ import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The database and the driver behind a connection. */
 enum Product {
     POSTGRESQL,
-    MYSQL,
-    /** A driver that can replace its session unnoticed, and then restores only the auto-commit mode that it knows. */
-    MYSQL_WITH_FAILOVER;
-
-    private static final Pattern FAILOVER = Pattern.compile("^jdbc:\\w++[:+][\\w+-]++:|autoreconnect=true");
+    MYSQL;
 
     /** Returns null for a database that the guard does not know. */
     static @Nullable Product find(Connection connection) throws SQLException {
         DatabaseMetaData about = connection.getMetaData();
         String name = about.getDatabaseProductName().toLowerCase(Locale.ROOT);
         if (ProductNames.isMySql(name)) {
-            return FAILOVER.matcher(url(about)).find() ? MYSQL_WITH_FAILOVER : MYSQL;
+            return MYSQL;
         }
         return name.contains("postgresql") ? POSTGRESQL : null;
     }

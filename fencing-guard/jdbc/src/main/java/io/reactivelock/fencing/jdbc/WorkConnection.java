@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,7 +26,7 @@ final class WorkConnection extends ConnectionHandle {
     /** Admits a statement in its turn, because the one before it can have ended the transaction. */
     @Override
     @Nullable
-    Object execute(@Nullable Statement running, List<String> sql, Call<?> call) throws SQLException {
+    Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Call<?> call) throws SQLException {
         if (gate.isRevoked()) {
             throw gate.late();
         }
@@ -45,14 +46,20 @@ final class WorkConnection extends ConnectionHandle {
 
     @Override
     @Nullable
-    Object join(boolean exposes, Call<?> call) throws SQLException {
+    Object join(UserStatement effect, Call<?> call) throws SQLException {
+        return pass(call);
+    }
+
+    @Override
+    @Nullable
+    Object ask(Call<?> call) throws SQLException {
         return pass(call);
     }
 
     @Override
     @Nullable
     Object pass(Call<?> call) throws SQLException {
-        return execute(null, List.of(), call);
+        return execute(null, List.of(), false, call);
     }
 
     @Override

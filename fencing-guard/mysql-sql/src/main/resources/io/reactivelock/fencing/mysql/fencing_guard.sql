@@ -20,8 +20,23 @@ CREATE TABLE IF NOT EXISTS fencing_guard (
     advanced_at   DATETIME(6)     NOT NULL,
     check_id      BIGINT UNSIGNED,
     check_session BIGINT UNSIGNED,
-    check_until   DATETIME(6)
+    check_until   DATETIME(6),
+    UNIQUE KEY fencing_guard_lease (resource, token DESC, holder)
 ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC
+//
+
+-- Adds that index to the table of an earlier release. InnoDB locks the entries of an index apart from their rows. Each
+-- change of a token or holder needs the entry, whichever version sends it, and a write with the same token does not.
+-- MariaDB also locks the gap before an entry. The tokens descend, so that a neighbour's advance stays out of that gap.
+SET @reactive_lock_index = IF(EXISTS (SELECT 1 FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = DATABASE()
+    AND TABLE_NAME = 'fencing_guard' AND INDEX_NAME = 'fencing_guard_lease'), 'DO 0',
+    'CREATE UNIQUE INDEX fencing_guard_lease ON fencing_guard (resource, token DESC, holder)')
+//
+PREPARE reactive_lock_index FROM @reactive_lock_index
+//
+EXECUTE reactive_lock_index
+//
+DEALLOCATE PREPARE reactive_lock_index
 //
 
 -- The ids of completed operations, with the token of the holder if there was one. Old rows may be deleted.
@@ -315,6 +330,427 @@ BEGIN
     SET @@session.innodb_lock_wait_timeout = v_timeout;
     SELECT IF(v_token IS NULL, 'missing', 'committed') AS outcome;
 END
+//
+
+-- An application's transaction enters a resource: it takes one of 32 named locks, whose names start alike. The next
+-- advance finds the session by that lock, and ends it if it stays. A statement that can commit by itself also takes one
+-- of 32 further locks, which outlast its commits. This procedure returns the start of the names of both sets.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_name_entries(
+    p_resource VARBINARY(1536), OUT p_transactions VARCHAR(64) CHARACTER SET ascii,
+    OUT p_statements VARCHAR(64) CHARACTER SET ascii)
+SQL SECURITY INVOKER
+BEGIN
+    SET p_transactions = CONCAT('fencing_guard ', LEFT(SHA2(CONCAT(HEX(DATABASE()), ' ', HEX(p_resource)), 256), 40), ' ');
+    SET p_statements = CONCAT(p_transactions, 's');
+END
+//
+
+-- Returns one of the sessions that have entered, or NULL. Each advance asks, and one expression is cheaper than a loop.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_find_entry(
+    p_entries VARCHAR(64) CHARACTER SET ascii, OUT p_session BIGINT UNSIGNED)
+SQL SECURITY INVOKER
+BEGIN
+    SET p_session = COALESCE(
+        IS_USED_LOCK(CONCAT(p_entries, 0)), IS_USED_LOCK(CONCAT(p_entries, 1)), IS_USED_LOCK(CONCAT(p_entries, 2)),
+        IS_USED_LOCK(CONCAT(p_entries, 3)), IS_USED_LOCK(CONCAT(p_entries, 4)), IS_USED_LOCK(CONCAT(p_entries, 5)),
+        IS_USED_LOCK(CONCAT(p_entries, 6)), IS_USED_LOCK(CONCAT(p_entries, 7)), IS_USED_LOCK(CONCAT(p_entries, 8)),
+        IS_USED_LOCK(CONCAT(p_entries, 9)), IS_USED_LOCK(CONCAT(p_entries, 10)), IS_USED_LOCK(CONCAT(p_entries, 11)),
+        IS_USED_LOCK(CONCAT(p_entries, 12)), IS_USED_LOCK(CONCAT(p_entries, 13)), IS_USED_LOCK(CONCAT(p_entries, 14)),
+        IS_USED_LOCK(CONCAT(p_entries, 15)), IS_USED_LOCK(CONCAT(p_entries, 16)), IS_USED_LOCK(CONCAT(p_entries, 17)),
+        IS_USED_LOCK(CONCAT(p_entries, 18)), IS_USED_LOCK(CONCAT(p_entries, 19)), IS_USED_LOCK(CONCAT(p_entries, 20)),
+        IS_USED_LOCK(CONCAT(p_entries, 21)), IS_USED_LOCK(CONCAT(p_entries, 22)), IS_USED_LOCK(CONCAT(p_entries, 23)),
+        IS_USED_LOCK(CONCAT(p_entries, 24)), IS_USED_LOCK(CONCAT(p_entries, 25)), IS_USED_LOCK(CONCAT(p_entries, 26)),
+        IS_USED_LOCK(CONCAT(p_entries, 27)), IS_USED_LOCK(CONCAT(p_entries, 28)), IS_USED_LOCK(CONCAT(p_entries, 29)),
+        IS_USED_LOCK(CONCAT(p_entries, 30)), IS_USED_LOCK(CONCAT(p_entries, 31)));
+END
+//
+
+-- Takes a free lock of the set, unless this session has one. Some versions of Galera have no named locks.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_take_entry(p_entries VARCHAR(64) CHARACTER SET ascii, OUT p_taken BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_place INT DEFAULT 0;
+    DECLARE EXIT HANDLER FOR 1235 SET p_taken = FALSE;
+    SET p_taken = COALESCE(INSTR(@fencing_guard_entries, p_entries) > 0, FALSE);
+    WHILE NOT p_taken AND v_place < 32 DO
+        IF GET_LOCK(CONCAT(p_entries, v_place), 0) THEN
+            SET @fencing_guard_entries = CONCAT(p_entries, v_place, ',', COALESCE(@fencing_guard_entries, '')),
+                p_taken = TRUE;
+        END IF;
+        SET v_place = v_place + 1;
+    END WHILE;
+END
+//
+
+-- Ends the sessions that have entered, and adds each to a list as "resource:session,", with the resource in
+-- hexadecimal digits. Returns a session that this user may not end, if there is one.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_end_entries(
+    p_resource VARBINARY(1536), p_entries VARCHAR(64) CHARACTER SET ascii, INOUT p_ended MEDIUMTEXT CHARACTER SET ascii,
+    OUT p_denied BIGINT UNSIGNED)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_place INT DEFAULT 0;
+    DECLARE v_session BIGINT UNSIGNED;
+    WHILE v_place < 32 DO
+        SET v_session = IS_USED_LOCK(CONCAT(p_entries, v_place)), v_place = v_place + 1;
+        IF v_session <> CONNECTION_ID() AND NOT FIND_IN_SET(CONCAT(HEX(p_resource), ':', v_session), p_ended) THEN
+            BEGIN
+                DECLARE EXIT HANDLER FOR 1094 BEGIN END;
+                DECLARE EXIT HANDLER FOR 1095 SET p_denied = v_session;
+                KILL CONNECTION v_session;
+                SET p_ended = CONCAT(p_ended, HEX(p_resource), ':', v_session, ',');
+            END;
+        END IF;
+    END WHILE;
+END
+//
+
+-- Waits for the transactions that have entered under a token up to p_up_to, and ends those that outlast the grace. It
+-- goes on if it may not end a session, because the check rejects the commit of that session anyway.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_await_entries(
+    p_resource VARBINARY(1536), p_entries VARCHAR(64) CHARACTER SET ascii, p_up_to BIGINT, p_grace_millis INT,
+    INOUT p_ended MEDIUMTEXT CHARACTER SET ascii)
+SQL SECURITY INVOKER
+waiting: LOOP
+    BEGIN
+        DECLARE v_session BIGINT UNSIGNED;
+        DECLARE v_outdated INT;
+        CALL fencing_guard_find_entry(p_entries, v_session);
+        IF v_session IS NULL THEN
+            LEAVE waiting;
+        END IF;
+        -- Another advance of the same holder can come first. The entries are then those of that holder.
+        SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+        START TRANSACTION;
+        SELECT COUNT(*) INTO v_outdated FROM fencing_guard WHERE resource = p_resource AND token <= p_up_to;
+        COMMIT AND NO CHAIN NO RELEASE;
+        IF v_outdated = 0 THEN
+            LEAVE waiting;
+        ELSEIF p_grace_millis <= 0 THEN
+            CALL fencing_guard_end_entries(p_resource, p_entries, p_ended, v_session);
+            LEAVE waiting;
+        END IF;
+        DO SLEEP(0.005);
+        SET p_grace_millis = p_grace_millis - 5;
+    END;
+END LOOP
+//
+
+-- Follows the change of a fence, before its commit. It ends the statements that could commit again without a check, and
+-- waits until their sessions are gone. The change keeps new ones from passing their check.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_stop_statements(
+    p_resource VARBINARY(1536), p_entries VARCHAR(64) CHARACTER SET ascii, p_millis INT,
+    INOUT p_ended MEDIUMTEXT CHARACTER SET ascii)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_session, v_denied BIGINT UNSIGNED;
+    DECLARE v_message VARCHAR(128);
+    CALL fencing_guard_find_entry(p_entries, v_session);
+    WHILE v_session IS NOT NULL DO
+        CALL fencing_guard_end_entries(p_resource, p_entries, p_ended, v_denied);
+        IF p_millis <= 0 THEN
+            SET v_message = CONCAT('session ', v_session, ' of an earlier holder can still commit',
+                IF(v_denied IS NULL, '', ': grant CONNECTION_ADMIN to this user, or end that session'));
+            SIGNAL SQLSTATE 'FG004' SET MYSQL_ERRNO = 31104, MESSAGE_TEXT = v_message;
+        END IF;
+        DO SLEEP(0.005);
+        SET p_millis = p_millis - 5;
+        CALL fencing_guard_find_entry(p_entries, v_session);
+    END WHILE;
+END
+//
+
+-- Changes a fence in a transaction of its own, and ends the entries of the earlier holders. With a holder, it advances
+-- like fencing_guard_advance. Without one, it rejects all tokens up to p_token, like fencing_guard_fence_off. It returns
+-- the fence as it has found it, and changes nothing if that fence is higher.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_change(
+    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lock_seconds INT, p_grace_millis INT,
+    OUT p_found_token BIGINT, OUT p_found_holder BINARY(16), INOUT p_ended MEDIUMTEXT CHARACTER SET ascii)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_timeout BIGINT DEFAULT @@session.innodb_lock_wait_timeout;
+    DECLARE v_left INT DEFAULT LEAST(CAST(@@session.innodb_lock_wait_timeout AS SIGNED), p_lock_seconds);
+    DECLARE v_up_to BIGINT DEFAULT IF(p_holder IS NULL, p_token, p_token - 1);
+    DECLARE v_transactions, v_statements VARCHAR(64) CHARACTER SET ascii;
+    DECLARE v_blocked BOOLEAN;
+    DECLARE EXIT HANDLER FOR 1568 RESIGNAL;
+    DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+        ROLLBACK AND NO CHAIN NO RELEASE;
+        SET @@session.innodb_lock_wait_timeout = v_timeout;
+        RESIGNAL;
+    END;
+    -- fails inside a transaction, before anything has happened
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    CALL fencing_guard_name_entries(p_resource, v_transactions, v_statements);
+    REPEAT
+        BEGIN
+            DECLARE EXIT HANDLER FOR 1205 BEGIN
+                ROLLBACK AND NO CHAIN NO RELEASE;
+                SET v_blocked = TRUE, v_left = v_left - 1;
+            END;
+            SET v_blocked = FALSE;
+            CALL fencing_guard_await_entries(p_resource, v_transactions, v_up_to, p_grace_millis, p_ended);
+            -- an application may have made its session read-only
+            SET TRANSACTION READ WRITE;
+            CALL fencing_guard_lock(p_resource, v_up_to, 0, p_found_token, p_found_holder);
+            IF p_found_token IS NULL AND p_holder IS NOT NULL THEN
+                -- a new fence starts at the floor, and the shared lock keeps the floor from rising until the commit
+                SELECT MAX(token) INTO p_found_token FROM fencing_guard FORCE INDEX (PRIMARY)
+                WHERE resource = '' LOCK IN SHARE MODE;
+                IF p_found_token IS NULL THEN
+                    INSERT INTO fencing_guard (resource, token, holder, advanced_at) VALUES ('', 0, '', UTC_TIMESTAMP(6))
+                    ON DUPLICATE KEY UPDATE token = token;
+                    SELECT token INTO p_found_token FROM fencing_guard WHERE resource = '' LOCK IN SHARE MODE;
+                END IF;
+                INSERT INTO fencing_guard (resource, token, holder, advanced_at)
+                VALUES (p_resource, p_found_token, '', UTC_TIMESTAMP(6))
+                ON DUPLICATE KEY UPDATE token = token;
+                SELECT token, holder INTO p_found_token, p_found_holder FROM fencing_guard
+                WHERE resource = p_resource FOR UPDATE;
+            END IF;
+            IF p_found_token <= v_up_to OR (p_found_token = p_token AND p_found_holder = p_holder) THEN
+                UPDATE fencing_guard SET token = p_token, holder = COALESCE(p_holder, ''), advanced_at = UTC_TIMESTAMP(6)
+                WHERE resource = p_resource;
+                IF p_found_token <= v_up_to THEN
+                    CALL fencing_guard_stop_statements(p_resource, v_statements, 1000 * GREATEST(v_left, 1), p_ended);
+                END IF;
+                COMMIT AND NO CHAIN NO RELEASE;
+            ELSE
+                ROLLBACK AND NO CHAIN NO RELEASE;
+            END IF;
+        END;
+    UNTIL NOT v_blocked OR v_left < 0 END REPEAT;
+    IF v_blocked THEN
+        SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1205, MESSAGE_TEXT = 'Lock wait timeout exceeded';
+    END IF;
+    SET @@session.innodb_lock_wait_timeout = v_timeout;
+END
+//
+
+-- Like fencing_guard_advance, and ends the entries of the earlier holders. The reply also lists the ended sessions.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_advance_2(
+    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lock_seconds INT, p_grace_millis INT)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_token BIGINT;
+    DECLARE v_holder BINARY(16);
+    DECLARE v_ended MEDIUMTEXT CHARACTER SET ascii DEFAULT '';
+    CALL fencing_guard_change(p_resource, p_token, p_holder, p_lock_seconds, p_grace_millis, v_token, v_holder, v_ended);
+    IF v_token > p_token OR (v_token = p_token AND v_holder <> p_holder) THEN
+        CALL fencing_guard_refuse(v_token);
+    END IF;
+    SELECT 'committed' AS outcome, CONCAT(',', v_ended) AS ended;
+END
+//
+
+-- Like fencing_guard_fence_off, and ends the entries of the rejected holders. The reply also lists the ended sessions.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_fence_off_2(
+    p_resource VARBINARY(1536), p_up_to BIGINT, p_lock_seconds INT, p_grace_millis INT)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_token BIGINT;
+    DECLARE v_holder BINARY(16);
+    DECLARE v_ended MEDIUMTEXT CHARACTER SET ascii DEFAULT '';
+    CALL fencing_guard_change(p_resource, p_up_to, NULL, p_lock_seconds, p_grace_millis, v_token, v_holder, v_ended);
+    SELECT IF(v_token IS NULL, 'missing', 'committed') AS outcome, CONCAT(',', v_ended) AS ended;
+END
+//
+
+-- Takes the first lease from a list. Each is "resource:token:holder:flag,", with the resource and the holder in
+-- hexadecimal digits. One list serves all leases of a transaction, so that their number adds no round trip.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_next_lease(
+    INOUT p_leases MEDIUMTEXT CHARACTER SET ascii, OUT p_resource VARBINARY(1536), OUT p_token BIGINT,
+    OUT p_holder BINARY(16), OUT p_advances BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_lease TEXT CHARACTER SET ascii DEFAULT SUBSTRING_INDEX(p_leases, ',', 1);
+    SET p_leases = SUBSTRING(p_leases, LENGTH(v_lease) + 2), p_resource = UNHEX(SUBSTRING_INDEX(v_lease, ':', 1)),
+        p_token = SUBSTRING_INDEX(SUBSTRING_INDEX(v_lease, ':', 2), ':', -1), p_holder = UNHEX(SUBSTRING(v_lease, -34, 32)),
+        p_advances = RIGHT(v_lease, 1) = '1';
+END
+//
+
+-- Rejects the lease at a place of the list, which starts at 1. Clients parse this message, so it must not change.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_refuse_lease(p_place INT, p_token BIGINT, p_highest BIGINT)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_message VARCHAR(128) DEFAULT CONCAT('lease ', p_place, ': the token is stale, the highest is ', p_highest);
+    IF p_highest >= p_token THEN
+        SIGNAL SQLSTATE 'FG001' SET MYSQL_ERRNO = 31101, MESSAGE_TEXT = v_message;
+    END IF;
+    SIGNAL SQLSTATE 'FG002' SET MYSQL_ERRNO = 31102,
+        MESSAGE_TEXT = 'the fence has lost its advance to this token: acquire the lock again';
+END
+//
+
+-- Advances the leases with the flag 1, and then lets the next or open transaction enter all leases. Auto-commit goes
+-- off, because DDL or a deadlock ends a transaction silently, and the statements after it must wait for a check too.
+-- The steps are a list: "advance" enters nothing, "compare" rejects a stale token at once, "resume" lets
+-- fencing_guard_leave turn auto-commit on again, and "begin" starts the transaction. The entry takes no snapshot.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_enter(
+    p_leases MEDIUMTEXT CHARACTER SET ascii, p_steps VARCHAR(64) CHARACTER SET ascii, p_lock_seconds INT,
+    p_grace_millis INT)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_rest, v_ended MEDIUMTEXT CHARACTER SET ascii DEFAULT '';
+    DECLARE v_resource VARBINARY(1536);
+    DECLARE v_token, v_found_token BIGINT;
+    DECLARE v_holder, v_found_holder BINARY(16);
+    DECLARE v_transactions, v_statements VARCHAR(64) CHARACTER SET ascii;
+    DECLARE v_advances, v_taken BOOLEAN;
+    DECLARE v_compares BOOLEAN DEFAULT FIND_IN_SET('compare', p_steps);
+    DECLARE v_place INT DEFAULT 0;
+    SET v_rest = IF(INSTR(p_leases, ':1,') > 0, p_leases, '');
+    WHILE LENGTH(v_rest) > 0 DO
+        CALL fencing_guard_next_lease(v_rest, v_resource, v_token, v_holder, v_advances);
+        SET v_place = v_place + 1;
+        IF v_advances THEN
+            CALL fencing_guard_change(
+                v_resource, v_token, v_holder, p_lock_seconds, p_grace_millis, v_found_token, v_found_holder, v_ended);
+            IF v_found_token > v_token OR (v_found_token = v_token AND v_found_holder <> v_holder) THEN
+                CALL fencing_guard_refuse_lease(v_place, v_token, v_found_token);
+            END IF;
+        END IF;
+    END WHILE;
+    IF NOT FIND_IN_SET('advance', p_steps) THEN
+        SET v_rest = p_leases, v_place = 0, @fencing_guard_marks = '', @fencing_guard_check = UUID_SHORT(),
+            @fencing_guard_resumes = FIND_IN_SET('resume', p_steps);
+        WHILE LENGTH(v_rest) > 0 DO
+            CALL fencing_guard_next_lease(v_rest, v_resource, v_token, v_holder, v_advances);
+            CALL fencing_guard_name_entries(v_resource, v_transactions, v_statements);
+            CALL fencing_guard_take_entry(v_transactions, v_taken);
+            SET v_place = v_place + 1;
+            IF v_compares THEN
+                BEGIN
+                    -- an open transaction keeps its snapshot, and is checked at its commit
+                    DECLARE EXIT HANDLER FOR 1568 BEGIN END;
+                    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+                    START TRANSACTION;
+                    SELECT MAX(token), MAX(holder) INTO v_found_token, v_found_holder
+                    FROM fencing_guard FORCE INDEX (PRIMARY) WHERE resource = v_resource;
+                    COMMIT AND NO CHAIN NO RELEASE;
+                    IF NOT (v_found_token <=> v_token AND v_found_holder <=> v_holder) THEN
+                        CALL fencing_guard_refuse_lease(v_place, v_token, v_found_token);
+                    END IF;
+                END;
+            END IF;
+            -- The triggers of an enforced table look here, because their reads of the fence would lock it.
+            SET @fencing_guard_marks = CONCAT(@fencing_guard_marks, HEX(v_resource), ',');
+        END WHILE;
+        SET @@session.autocommit = 0;
+        IF FIND_IN_SET('begin', p_steps) THEN
+            START TRANSACTION;
+        END IF;
+    END IF;
+    IF LENGTH(v_ended) > 0 THEN
+        SELECT 'entered' AS outcome, CONCAT(',', v_ended) AS ended;
+    END IF;
+END
+//
+
+-- Rolls back what is left of an entered transaction, and gives the session back as fencing_guard_enter has found it.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_leave()
+SQL SECURITY INVOKER
+BEGIN
+    ROLLBACK AND NO CHAIN NO RELEASE;
+    WHILE LENGTH(@fencing_guard_entries) > 0 DO
+        DO RELEASE_LOCK(SUBSTRING_INDEX(@fencing_guard_entries, ',', 1));
+        SET @fencing_guard_entries = SUBSTRING(@fencing_guard_entries, INSTR(@fencing_guard_entries, ',') + 1);
+    END WHILE;
+    IF @fencing_guard_resumes THEN
+        SET @@session.autocommit = 1;
+    END IF;
+    SET @fencing_guard_entries = NULL, @fencing_guard_marks = NULL, @fencing_guard_check = NULL,
+        @fencing_guard_resumes = NULL;
+END
+//
+
+-- Demands the exact token of each lease, and keeps it until the end of the transaction. A refusal rolls back. The
+-- purpose is one of these:
+--   check      a commit follows; a read-only transaction passes with any token
+--   commit     the same, and this procedure commits and leaves
+--   statement  a statement follows that can commit, perhaps several times
+--   write      a write follows, and a table has the triggers of an earlier release, which look for a check in the row
+-- The last two can last long, so they prefer the lock of the row, which includes no gap.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_hold(
+    p_leases MEDIUMTEXT CHARACTER SET ascii, p_purpose VARCHAR(16) CHARACTER SET ascii, p_lock_seconds INT,
+    p_in_cluster BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_timeout BIGINT DEFAULT @@session.innodb_lock_wait_timeout;
+    DECLARE v_lasts BOOLEAN DEFAULT p_purpose IN ('statement', 'write');
+    DECLARE v_resource VARBINARY(1536);
+    DECLARE v_token, v_highest BIGINT;
+    DECLARE v_holder BINARY(16);
+    DECLARE v_transactions, v_statements VARCHAR(64) CHARACTER SET ascii;
+    DECLARE v_advances, v_taken BOOLEAN;
+    DECLARE v_place, v_row, v_entry, v_tries INT DEFAULT 0;
+    DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+        ROLLBACK AND NO CHAIN NO RELEASE;
+        SET @@session.innodb_lock_wait_timeout = v_timeout;
+        RESIGNAL;
+    END;
+    SET @@session.innodb_lock_wait_timeout = LEAST(v_timeout, p_lock_seconds);
+    WHILE LENGTH(p_leases) > 0 DO
+        CALL fencing_guard_next_lease(p_leases, v_resource, v_token, v_holder, v_advances);
+        SET v_place = v_place + 1, v_row = 0, v_tries = IF(p_purpose = 'write', 200, v_lasts);
+        IF p_purpose = 'statement' AND NOT p_in_cluster THEN
+            CALL fencing_guard_name_entries(v_resource, v_transactions, v_statements);
+            CALL fencing_guard_take_entry(v_statements, v_taken);
+            IF NOT v_taken THEN
+                SIGNAL SQLSTATE 'FG004' SET MYSQL_ERRNO = 31104,
+                    MESSAGE_TEXT = 'at most 32 transactions of a lease can call a procedure or DDL at once; try again';
+            END IF;
+        END IF;
+        BEGIN
+            -- a read-only transaction can lock no row for an update
+            DECLARE EXIT HANDLER FOR 1792 BEGIN END;
+            -- Another transaction of the holder can have the row, and can be waiting for this one.
+            WHILE v_row = 0 AND v_tries > 0 DO
+                SELECT COUNT(*) INTO v_row FROM fencing_guard FORCE INDEX (PRIMARY)
+                WHERE resource = v_resource AND token = v_token AND holder = v_holder FOR UPDATE SKIP LOCKED;
+                SET v_tries = v_tries - 1;
+                IF v_row = 0 AND v_tries > 0 THEN
+                    DO SLEEP(0.005);
+                END IF;
+            END WHILE;
+        END;
+        SET v_entry = v_row;
+        IF v_entry = 0 THEN
+            -- must name no other column, or it would lock the row too
+            SELECT COUNT(*) INTO v_entry FROM fencing_guard FORCE INDEX (fencing_guard_lease)
+            WHERE resource = v_resource AND token = v_token AND holder = v_holder LOCK IN SHARE MODE;
+        END IF;
+        BEGIN
+            DECLARE EXIT HANDLER FOR 1792 IF v_lasts AND v_entry = 0 THEN RESIGNAL; END IF;
+            IF v_entry = 0 THEN
+                SELECT COUNT(*) INTO v_row FROM fencing_guard WHERE FALSE FOR UPDATE;
+                ROLLBACK AND NO CHAIN NO RELEASE;
+                SELECT MAX(token) INTO v_highest FROM fencing_guard WHERE resource = v_resource;
+                CALL fencing_guard_refuse_lease(v_place, v_token, v_highest);
+            END IF;
+            -- A cluster compares the writes of its nodes, but not their locks.
+            IF p_in_cluster OR v_row > 0 THEN
+                CALL fencing_guard_pass(v_resource, v_token, v_holder, 86400000);
+            END IF;
+        END;
+    END WHILE;
+    SET @@session.innodb_lock_wait_timeout = v_timeout;
+    IF p_purpose = 'statement' THEN
+        -- ends with the transaction, and so tells the client whether the statement has committed
+        SAVEPOINT fencing_guard_statement;
+    ELSEIF p_purpose = 'commit' THEN
+        COMMIT AND NO CHAIN NO RELEASE;
+        CALL fencing_guard_leave();
+        SELECT 'committed' AS outcome;
+    END IF;
+END
+//
+
+-- Replies with the database of the guard, if the session sees one.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_locate()
+SQL SECURITY INVOKER
+SELECT CONVERT(DATABASE() USING utf8mb4) AS found
 //
 
 -- Begins a transaction that raises the floor. It waits for running first advances, so later statements see their rows.

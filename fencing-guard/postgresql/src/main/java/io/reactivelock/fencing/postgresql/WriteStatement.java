@@ -1,7 +1,10 @@
 package io.reactivelock.fencing.postgresql;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
+import static io.reactivelock.fencing.postgresql.internal.Lexemes.isDigit;
+import static io.reactivelock.fencing.postgresql.internal.Lexemes.isStartOfWord;
 
+import io.reactivelock.fencing.postgresql.internal.Lexemes;
 import java.util.Locale;
 import java.util.Set;
 
@@ -66,7 +69,7 @@ record WriteStatement(String sql, int parameters, int condition) {
                 if (c == '-' && sql.startsWith("--", at)) {
                     skipLine();
                 } else if (c == '/' && sql.startsWith("/*", at)) {
-                    skipComment();
+                    at = found(Lexemes.endOfComment(sql, at));
                 } else if (isSpace(c)) {
                     at++;
                 } else {
@@ -105,7 +108,7 @@ record WriteStatement(String sql, int parameters, int condition) {
         private String sign(char c) {
             switch (c) {
                 case '\'' -> skipLiteral();
-                case '"' -> at = after(sql.indexOf('"', at + 1));
+                case '"' -> at = found(Lexemes.endOfQuoted(sql, at, false));
                 case '$' -> dollar();
                 case ';' -> end = at++;
                 case '(' -> {
@@ -131,9 +134,7 @@ record WriteStatement(String sql, int parameters, int condition) {
 
         private String word() {
             int start = at;
-            while (at < sql.length() && isPartOfWord(sql.charAt(at))) {
-                at++;
-            }
+            at = Lexemes.endOfWord(sql, at);
             String word = sql.substring(start, at).toUpperCase(Locale.ROOT);
             if (word.equals("E") && at < sql.length() && sql.charAt(at) == '\'') {
                 skipEscaped();
@@ -172,13 +173,7 @@ record WriteStatement(String sql, int parameters, int condition) {
                 parameters = Math.max(parameters, Integer.parseInt(sql, start + 1, at, 10));
                 return;
             }
-            while (at < sql.length() && sql.charAt(at) != '$' && isPartOfWord(sql.charAt(at))) {
-                at++;
-            }
-            if (at < sql.length() && sql.charAt(at) == '$') {
-                String mark = sql.substring(start, at + 1);
-                at = after(sql.indexOf(mark, at + 1)) + mark.length() - 1;
-            }
+            at = found(Lexemes.endOfDollarQuoted(sql, start));
         }
 
         /**
@@ -194,20 +189,17 @@ record WriteStatement(String sql, int parameters, int condition) {
             require(
                     quote < 0 || (quote - backslashes) % 2 == 1,
                     "sql must not have a backslash before a quote outside E'...'");
-            at = after(quote);
+            at = found(quote) + 1;
         }
 
         /** Doubles each escaped quote, because some drivers know no backslash when they scan for parameters. */
         private void skipEscaped() {
-            at++;
-            while (at < sql.length() && sql.charAt(at) != '\'') {
+            int close = found(Lexemes.endOfQuoted(sql, at, true));
+            for (; at < close; at += sql.charAt(at) == '\\' ? 2 : 1) {
                 if (sql.startsWith("\\'", at)) {
                     text[at] = '\'';
                 }
-                at += sql.charAt(at) == '\\' ? 2 : 1;
             }
-            require(at < sql.length(), UNFINISHED);
-            at++;
         }
 
         /**
@@ -215,33 +207,15 @@ record WriteStatement(String sql, int parameters, int condition) {
          * parameters.
          */
         private void skipLine() {
-            while (at < sql.length() && sql.charAt(at) != '\n' && sql.charAt(at) != '\r') {
-                at++;
-            }
+            at = Lexemes.endOfLine(sql, at);
             if (at < sql.length()) {
                 text[at] = '\n';
             }
         }
 
-        private void skipComment() {
-            int nested = 0;
-            do {
-                require(at < sql.length(), UNFINISHED);
-                if (sql.startsWith("/*", at)) {
-                    nested++;
-                    at += 2;
-                } else if (sql.startsWith("*/", at)) {
-                    nested--;
-                    at += 2;
-                } else {
-                    at++;
-                }
-            } while (nested > 0);
-        }
-
-        private int after(int found) {
-            require(found >= 0, UNFINISHED);
-            return found + 1;
+        private int found(int index) {
+            require(index >= 0, UNFINISHED);
+            return index;
         }
 
         private void require(boolean condition, String rule) {
@@ -252,19 +226,6 @@ record WriteStatement(String sql, int parameters, int condition) {
 
         private static boolean isSpace(char c) {
             return c == ' ' || (c >= '\t' && c <= '\r');
-        }
-
-        /** Treats every non-ASCII character as part of a word, even a space, as PostgreSQL does. */
-        private static boolean isStartOfWord(char c) {
-            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c >= 128;
-        }
-
-        private static boolean isPartOfWord(char c) {
-            return isStartOfWord(c) || isDigit(c) || c == '$';
-        }
-
-        private static boolean isDigit(char c) {
-            return c >= '0' && c <= '9';
         }
     }
 }

@@ -3,60 +3,70 @@ package io.reactivelock.fencing.internal;
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
+import java.util.concurrent.TimeUnit;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /**
- * One transaction that an application begins and ends itself, under fenced leases. (E23)
+ * One transaction that an application begins and ends itself under fenced leases, or one of its statements in
+ * auto-commit. (E23)
  *
- * <p>The commit first checks all leases. That suffices: either the next holder's advance waits for this commit, or the
- * check fails. A check at the start would run the transactions of one holder in sequence, so it precedes only a
- * statement that an enforced table would reject, or that commits by itself.
+ * <p>The transaction enters its resources before its first statement, and is checked before each commit. The guard
+ * sends only as part of an application's call, never from a timer, and sets no idle limit: the next holder's advance
+ * ends an entered transaction that stays open. {@link Entries} has the statements of each database.
+ *
+ * <pre>{@code
+ * the application          the wrapper calls                             a failure
+ * -----------------------  --------------------------------------------  ------------------------------------------
+ * sends in auto-commit     beforeAlone, sends, and after                 rolls back the hidden transaction
+ * begins                   begin, or open ahead of the first statement   dooms the transaction
+ * sends in a transaction   before, sends, and after if it is watched     dooms it: later statements get that error
+ * commits                  commit                                        rolls back
+ * rolls back or closes     rollBack                                      makes the connection unusable
+ * }</pre>
  *
  * @param <C> the driver's type of a connection
  */
 public final class ApplicationTransaction<C> {
-    private final FencedLeases.Chain<C> chain;
-    private final @Nullable Object scope;
-    private final Link<C> link;
-    private final Gate gate;
-    private final CommitCheck statements;
-    private final String what;
-    private final Disposable.Swap keepAlive = Disposables.swap();
-    private volatile boolean hasBegun;
-    private volatile boolean mayHaveWritten;
 
-    ApplicationTransaction(FencedLeases.Chain<C> chain, C connection, @Nullable Object scope) {
+    /** A client notices the end of its session only when it sends. After this silence, a commit asks first. */
+    private static final long TRUSTED_MILLIS = 500;
+
+    private final FencedLeases.Chain<C> chain;
+    private final CallRunner<C> runner;
+    private final SessionNotes notes;
+    private final Link<C> link;
+    private final Entries entries;
+    private final String what;
+    private final Mono<StaleTokenException> successor =
+            Mono.defer(this::findSuccessor).cache();
+    private volatile Gate gate;
+    private volatile long lastUse = now();
+
+    ApplicationTransaction(FencedLeases.Chain<C> chain, C connection, SessionNotes notes) {
         this.chain = chain;
-        this.scope = scope;
-        this.what = "transaction under lock '" + excerpt(FencedLeases.name(chain.leases.firstKey())) + "'";
-        this.link = chain.guard().runner().ofCaller(connection);
-        this.gate = new Gate(what, link.session(), false);
-        this.statements = chain.guard().fences().commitCheck(link, what);
-        gate.whenFailed(this::learnFrom);
+        this.runner = chain.guard().runner();
+        this.notes = notes;
+        this.what = "transaction under lock '" + excerpt(chain.tokens().firstKey()) + "'";
+        this.link = runner.ofCaller(connection);
+        this.gate = newGate(UserStatement.NONE);
+        this.entries = chain.guard().fences().entries(link, what, chain.tokens(), notes);
     }
 
-    /** Another process can have enforced a table since this one asked. */
-    private void learnFrom(Throwable error) {
-        if (statements.isUnguarded(error)) {
-            chain.all.forgetEnforcedTables();
-        }
+    private static long now() {
+        return Schedulers.immediate().now(TimeUnit.MILLISECONDS);
     }
 
     /** Returns the gate of the application's requests. The commit and the rollback revoke it. */
@@ -64,158 +74,297 @@ public final class ApplicationTransaction<C> {
         return gate;
     }
 
+    /** Returns a gate for the requests of one statement, so that {@link #after} can wait for exactly those. */
+    public Gate newGate(UserStatement statement) {
+        Gate created = new Gate(what, link.session(), false);
+        created.explainWith(error -> explain(statement, error));
+        return created;
+    }
+
+    /** Refuses the requests of earlier statements from now on, ahead of a text that ends the transaction. */
+    public Mono<Void> renewGate() {
+        Gate old = gate;
+        return old.close().then(Mono.fromRunnable(() -> {
+            gate = newGate(UserStatement.NONE);
+            Optional.ofNullable(old.failure()).ifPresent(gate::doom);
+        }));
+    }
+
     public SqlSession<C> session() {
         return link.session();
     }
 
-    /** Tells whether the begin has been sent, and the transaction has not ended since. */
-    public boolean hasBegun() {
-        return hasBegun;
+    public boolean isUnusable() {
+        return link.isUnusable();
+    }
+
+    /** Notes that the session could not be restored, so that the guard sends nothing more. */
+    public void giveUp() {
+        link.markUnusable();
     }
 
     /**
-     * Begins the transaction.
-     *
-     * @param isPlain whether the driver's begin would only begin, without any setting
+     * Finds the guard's schema unless it is known. Call it before the connection's first statement under a lease. A
+     * session that may be in another schema by then uses that of the pool.
      */
-    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain) {
-        return begin(idleLimit -> statements.begin(ofDriver, isPlain, idleLimit));
+    public Mono<Void> locate() {
+        GuardSchemas schemas = runner.fenced().schemas();
+        String known = notes.schema() != null ? notes.schema() : schemas.of(link.session());
+        if (known != null) {
+            found(known);
+            return Mono.empty();
+        }
+        Mono<String> ofSession =
+                runner.dialect().locate(link).onErrorMap(e -> runner.dialect().own(what, Stage.OPEN, e));
+        Mono<String> ofPool = Mono.justOrEmpty(schemas.ofPool()).switchIfEmpty(runner.locate(what));
+        return own((notes.mayHaveLeftSchema()
+                        ? ofPool.switchIfEmpty(ofSession)
+                        : ofSession.switchIfEmpty(Mono.justOrEmpty(schemas.ofPool())))
+                .doOnNext(schema -> {
+                    schemas.record(link.session(), schema);
+                    found(schema);
+                })
+                .then());
     }
 
-    private Mono<Void> begin(Function<Duration, Mono<Void>> step) {
-        hasBegun = true;
-        KeepAlive holder = KeepAlive.whileValid(chain.context, chain.leases.keySet());
-        return own(step.apply(holder.limit(chain.options()))
-                .doOnSuccess(begun -> keepAlive.update(holder.start(link.session(), "SELECT 1", reply -> true))));
+    private void found(String schema) {
+        notes.foundSchema(schema);
+        link.qualifyWith(schema);
     }
 
     /** Advances fences on this connection, for an application that must not borrow a second one. */
-    public Mono<Void> advance(SortedMap<String, FencingToken> tokens) {
-        return own(reported(tokens, statements.advance(tokens)));
+    public Mono<Void> advance(SortedMap<String, FencingToken> due) {
+        return own(reported(due, entries.advance(due)));
     }
 
-    /** Advances like {@link #advance}, and begins the transaction. */
-    public Mono<Void> advanceAndBegin(SortedMap<String, FencingToken> tokens, Mono<Void> ofDriver) {
-        return begin(idleLimit -> reported(tokens, statements.advanceAndBegin(tokens, ofDriver, idleLimit)));
+    /** Advances like {@link #advance}, and enters the transaction of the driver's next statement. */
+    public Mono<Void> open(SortedMap<String, FencingToken> due) {
+        return own(reported(due, entries.open(due)));
     }
 
-    private Mono<Void> reported(Map<String, FencingToken> tokens, Mono<Void> advance) {
+    /**
+     * Runs the application's begin. A refusal surfaces at the first statement, where frameworks pass it on unwrapped.
+     *
+     * @param isPlain whether the driver's begin would only begin, without any setting
+     */
+    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean isReadOnly) {
+        return own(Mono.defer(() -> entries.begin(ofDriver, isPlain, isReadOnly)))
+                .doOnError(FencingException.class, gate::doom)
+                .onErrorComplete(FencingException.class)
+                .doOnSuccess(begun -> lastUse = now());
+    }
+
+    private Mono<Void> reported(Map<String, FencingToken> due, Mono<Void> advance) {
         Mono<Void> reported = advance;
-        for (Map.Entry<String, FencingToken> one : tokens.entrySet()) {
+        for (Map.Entry<String, FencingToken> one : due.entrySet()) {
             reported = chain.guard().advanced(reported, one.getKey(), one.getValue());
         }
         return reported;
     }
 
     /**
-     * Locks the fences now, except those that an outer transaction holds. A rejection dooms this transaction. The
-     * check is a request of its own at the gate, because its caller need not wait for the reply.
+     * Throws if the guard cannot fence a statement. Nothing has been sent then, and the transaction goes on.
      *
-     * @param again whether to check a fence that this transaction has locked before
+     * @param isAlone whether the session is in auto-commit
      */
-    private Mono<Void> early(boolean again) {
-        return Mono.defer(() -> {
-            Map<String, FencingToken> tokens = new TreeMap<>();
-            chain.leases.forEach((token, fenced) -> {
-                FencedLeases.Holding other = fenced.holding;
-                boolean isHeld = other != null
-                        && (other.gate() == gate
-                                ? !again
-                                : !other.gate().isRevoked() && scope != null && other.scope() == scope);
-                if (!isHeld && !chain.guard().isWriting(chain.context, FencedLeases.name(token))) {
-                    tokens.put(FencedLeases.name(token), token);
-                }
-            });
-            Gate.Request request = tokens.isEmpty() ? null : gate.tryAdmit();
-            return request == null
-                    ? Mono.empty()
-                    : own(holding(tokens.values(), statements.pass(tokens)))
-                            .doOnError(gate::doom)
-                            .onErrorComplete()
-                            .doOnTerminate(request::end);
-        });
+    public void requireCheckable(UserStatement statement, boolean isAlone) {
+        String obstacle = entries.obstacle(statement, isAlone);
+        if (obstacle != null) {
+            throw new FencingGuardException(Kind.PERMANENT, what + ": " + obstacle, null);
+        }
+    }
+
+    /**
+     * Prepares a statement for a session in auto-commit. After an error, the caller rolls back.
+     *
+     * @param stopAutoCommit tells the driver that several statements belong together, if the database needs that
+     */
+    public Mono<Void> beforeAlone(
+            UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
+        Mono<Void> step;
+        if (statement.isPlain()) {
+            step = entries.advance(due);
+        } else if (isMaintenance(statement)) {
+            step = entries.advance(due).then(compare(link));
+        } else {
+            step = entries.beforeAlone(statement, due, stopAutoCommit);
+        }
+        return own(reported(due, step));
+    }
+
+    /** No transaction can contain such a statement. It changes no row, so a comparison without a lock suffices. */
+    private static boolean isMaintenance(UserStatement statement) {
+        return statement.kinds().equals(Set.of(StatementKind.MAINTENANCE));
+    }
+
+    /** Tells whether a prepared statement can commit by itself. */
+    public boolean mayCommit(UserStatement statement) {
+        return entries.mayCommit(statement);
+    }
+
+    /** Tells whether {@link #after} must follow a statement. */
+    public boolean watches(UserStatement statement, boolean isAlone) {
+        return isAlone ? !statement.isPlain() && !isMaintenance(statement) : entries.watches(statement);
+    }
+
+    /**
+     * Prepares a statement inside this transaction. Only a rollback may follow a refusal of the guard.
+     *
+     * @param isReadOnly whether the application has declared the transaction read-only
+     */
+    public Mono<Void> before(UserStatement statement, boolean isReadOnly) {
+        lastUse = now();
+        if (statement.kinds().equals(Set.of(StatementKind.ROLLBACK))) {
+            return Mono.empty();
+        }
+        return unlessDoomed()
+                .then(Mono.defer(() -> entries.before(statement, isReadOnly, this::dooming)))
+                .then(unlessDoomed());
+    }
+
+    /** Completes unless a step of the guard has failed, which may have happened beside the last statement. */
+    public Mono<Void> unlessDoomed() {
+        return Mono.defer(() -> Mono.justOrEmpty(gate.failure()).flatMap(Mono::error));
+    }
+
+    /** Makes a step a request of its own at the gate, because the application's statement need not wait for it. */
+    private Mono<Void> dooming(Mono<Void> step) {
+        return Mono.using(
+                        () -> gate.admit(null),
+                        request -> own(step.onErrorResume(e -> ofSuccessor(e).flatMap(Mono::error)))
+                                .doOnError(gate::doom),
+                        Gate.Request::end)
+                .onErrorComplete();
+    }
+
+    /** Follows a watched statement, and emits whether the application has an open transaction afterwards. */
+    public Mono<Boolean> after(UserStatement statement, boolean hasFailed) {
+        if (link.isUnusable()) {
+            return Mono.just(false);
+        }
+        lastUse = now();
+        return Mono.defer(() -> entries.after(statement, hasFailed))
+                .onErrorResume(e -> rollBack(Mono.empty()).onErrorComplete().then(Mono.error(ofCommit(e))))
+                .flatMap(sequel -> switch (sequel) {
+                    case STAY -> Mono.just(true);
+                    case COMMIT ->
+                        commit(Mono.empty(), Mono.empty())
+                                .onErrorMap(this::ofCommit)
+                                .thenReturn(false);
+                    case LEAVE -> rollBack(Mono.empty()).thenReturn(false);
+                });
     }
 
     /** Runs a check that the application asks for. */
-    public Mono<Void> ownCheck(Collection<FencingToken> tokens, Mono<Void> check) {
-        return statements.beforeOwnCheck().then(holding(tokens, check));
-    }
-
-    private Mono<Void> holding(Collection<FencingToken> tokens, Mono<Void> check) {
-        return check.doOnSuccess(locked -> {
-            for (FencingToken token : tokens) {
-                FencedLeases.Fenced<C> fenced = token.lock() == null ? null : chain.leases.get(token);
-                if (fenced != null) {
-                    fenced.holding = new FencedLeases.Holding(gate, scope);
-                }
-            }
-        });
-    }
-
-    /** Prepares a statement inside this transaction. */
-    public Mono<Void> before(UserStatement statement) {
-        StatementKind kind = statement.kind();
-        mayHaveWritten |= kind != StatementKind.READ && kind != StatementKind.CONTROL;
-        Mono<Void> unlessDoomed =
-                Mono.defer(() -> Mono.justOrEmpty(gate.failure()).flatMap(Mono::error));
-        return switch (kind) {
-            case READ, QUERY, OUTSIDE -> Mono.empty();
-            case CONTROL -> mayHaveWritten ? checkOthers() : Mono.empty();
-            case WRITE ->
-                chain.all
-                        .mayWriteEnforcedTable(statement.sql().toString(), link, statements.enforcedTables())
-                        .flatMap(isEnforced ->
-                                isEnforced ? statements.ahead(early(false)).then(unlessDoomed) : Mono.empty());
-            // the check of the commit may skip a transaction that is yet to write
-            case COMMITTING -> early(true).then(unlessDoomed).then(checkOthers());
-        };
-    }
-
-    /** Compares the tokens without a lock, ahead of a statement that no transaction can contain. */
-    public Mono<Void> compare() {
-        return own(compareAll());
-    }
-
-    private Mono<Void> compareAll() {
-        return Flux.fromIterable(chain.leases.keySet())
-                .map(token -> new CommitCheck.Claim(FencedLeases.name(token), token, null))
-                .concatMap(claim -> link.row(statements.highestToken(claim.resource()))
-                        .doOnNext(reply -> requireHighest(claim, reply.text())))
-                .then();
+    public Mono<Void> ownCheck(Mono<Void> check) {
+        return entries.beforeOwnCheck().then(check);
     }
 
     /** Checks the leases inside a transaction that something else commits next. */
-    Mono<Void> checkOthers() {
-        return own(claiming(statements::check));
+    public Mono<Void> check() {
+        return own(Mono.defer(entries::check));
     }
 
     /** Revokes the gate, waits for the running requests, checks and commits. A failure rolls back. */
     public Mono<Void> commit(Mono<Void> ofDriver, Mono<Void> rollbackOfDriver) {
-        return own(quiet().then(Mono.defer(() -> {
-                    Throwable doomed = gate.failure();
-                    if (doomed != null) {
-                        return Mono.error(doomed);
-                    }
-                    return mayHaveWritten
-                            ? claiming(claims -> statements.commit(claims, ofDriver))
-                            : statements.commit(List.of(), ofDriver);
-                }))
-                .doOnSuccess(committed -> hasBegun = false)
+        return own(gate.close()
+                .then(unlessDoomed())
+                .then(Mono.defer(this::requireSession))
+                .then(Mono.defer(() -> entries.commit(ofDriver)))
                 .onErrorResume(error -> rollBack(rollbackOfDriver)
-                        .then(isExplained(error) ? Mono.empty() : compareAll())
+                        .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : compare(link)))
                         // above READ COMMITTED, a changed fence first shows as a conflict
                         .onErrorComplete(e -> !(e instanceof StaleTokenException) || isMaybeCommitted(error))
                         .then(Mono.error(error))));
     }
 
+    /** The next holder may have ended the session. If that is known before the commit, the outcome is known too. */
+    private Mono<Void> requireSession() {
+        if (!entries.hasEntered()) {
+            return Mono.empty();
+        }
+        Mono<Boolean> isConnected = now() - lastUse < TRUSTED_MILLIS
+                ? link.session().isConnected()
+                : link.send("SELECT 1").thenReturn(true).onErrorResume(e -> Mono.just(!link.isUnusable()));
+        return isConnected.filter(is -> !is).flatMap(lost -> {
+            link.markUnusable();
+            return successor.flatMap(Mono::<Void>error).then(Mono.error(() -> FenceErrors.closedBeforeCommit(what)));
+        });
+    }
+
+    /** Emits the error to report for a failed statement. A statement that may have committed is never called stale. */
+    public Mono<Throwable> explain(UserStatement statement, Throwable error) {
+        Throwable reason = gate.failure();
+        if (reason != null) {
+            return Mono.just(reason);
+        }
+        Throwable explained = entries.explain(error);
+        return mayCommit(statement)
+                ? hasLostSession(explained).map(isLost -> isLost ? ofCommit(explained) : explained)
+                : ofSuccessor(explained);
+    }
+
+    /** Replaces the loss of an entered session with a stale token, if a later holder has advanced. */
+    private Mono<Throwable> ofSuccessor(Throwable error) {
+        return hasLostSession(error)
+                .flatMap(isLost -> isLost && entries.hasEntered() ? successor : Mono.empty())
+                .doOnNext(stale -> gate.doom(stale))
+                .cast(Throwable.class)
+                .defaultIfEmpty(error);
+    }
+
+    private Mono<Boolean> hasLostSession(Throwable error) {
+        Throwable cause = error instanceof FencingGuardException && error.getCause() != null ? error.getCause() : error;
+        return (runner.dialect().isLost(cause) ? link.session().hasEnded() : Mono.just(false)).doOnNext(isLost -> {
+            if (isLost) {
+                link.markUnusable();
+            }
+        });
+    }
+
+    /** Asks over another connection. Without an answer, the caller reports the lost connection instead. */
+    private Mono<StaleTokenException> findSuccessor() {
+        return own(link.beside()
+                        .lend(second -> {
+                            second.qualifyWith(notes.schema());
+                            return compare(second).onErrorComplete(e -> second.isCancelled());
+                        })
+                        .timeout(runner.options().lockTimeout())
+                        .onErrorComplete(e -> !(e instanceof StaleTokenException)))
+                .cast(StaleTokenException.class)
+                .onErrorResume(StaleTokenException.class, Mono::just);
+    }
+
+    /** Compares the tokens without a lock. */
+    private Mono<Void> compare(Link<?> over) {
+        return Flux.fromIterable(chain.tokens().entrySet())
+                .concatMap(one -> over.row(entries.highestToken(one.getKey()))
+                        .doOnNext(reply -> requireHighest(one.getKey(), one.getValue(), reply.text())))
+                .then();
+    }
+
+    private static void requireHighest(String resource, FencingToken own, String reply) {
+        FencingToken highest = OperatorCalls.token(reply).orElse(null);
+        if (highest == null || highest.value() < own.value()) {
+            String message = "resource '" + excerpt(resource) + "' has lost its advance to token " + own.value();
+            throw new FencingGuardException(Kind.PERMANENT, message + ": acquire the lock again", null);
+        }
+        if (highest.value() > own.value() || !highest.holder().equals(own.holder())) {
+            throw new StaleTokenException(resource, own.value(), highest.value(), null);
+        }
+    }
+
     /** Translates the error of a commit if its connection has ended, so that an unknown outcome shows. */
     public Throwable ofCommit(Throwable error) {
-        Dialect dialect = chain.guard().runner().dialect();
-        return dialect.endsConnection(error) ? dialect.ofUser(what, Stage.COMMIT, error) : error;
+        Dialect dialect = runner.dialect();
+        return !(error instanceof FencingException) && dialect.endsConnection(error)
+                ? dialect.ofUser(what, Stage.COMMIT, error)
+                : error;
     }
 
     private boolean isExplained(Throwable error) {
         return error == gate.failure()
+                || link.isUnusable()
                 || error instanceof StaleTokenException
                 || (error instanceof FencingGuardException own && !own.isTransient());
     }
@@ -223,61 +372,16 @@ public final class ApplicationTransaction<C> {
     private boolean isMaybeCommitted(Throwable error) {
         return error instanceof FencingGuardException own
                 ? own.isOutcomeUnknown()
-                : chain.guard().runner().dialect().endsConnection(error);
+                : runner.dialect().endsConnection(error);
     }
 
     /** Revokes the gate, waits for the running requests, and rolls back. After an error, the connection is unusable. */
     public Mono<Void> rollBack(Mono<Void> ofDriver) {
-        return link.limit(quiet())
-                .then(Mono.defer(() -> link.limit(statements.rollBack(ofDriver))))
-                .doOnSuccess(rolledBack -> hasBegun = false)
+        return link.limit(gate.close())
+                .then(Mono.defer(() -> link.isUnusable() ? Mono.empty() : link.limit(entries.rollBack(ofDriver))))
                 .doOnError(e -> link.markUnusable())
                 // The server has rolled back with the session, and Spring would report this error instead of the cause.
-                .onErrorComplete(chain.guard().runner().dialect()::isLost);
-    }
-
-    public boolean isUnusable() {
-        return link.isUnusable();
-    }
-
-    /** Revokes the gate, and completes after its last request. */
-    public Mono<Void> quiet() {
-        return Mono.defer(() -> gate.revoke() ? Mono.empty() : gate.quiet()).doOnTerminate(keepAlive::dispose);
-    }
-
-    /** Keeps each transaction of this process that holds one of the fences from ending before the step. */
-    private Mono<Void> claiming(Function<List<CommitCheck.Claim>, Mono<Void>> step) {
-        return Mono.defer(() -> {
-            List<CommitCheck.Claim> claims = new ArrayList<>();
-            List<Gate.Request> borrowed = new ArrayList<>();
-            chain.leases.forEach((token, fenced) -> {
-                FencedLeases.Holding other = fenced.holding;
-                Gate.Request request = other == null || other.gate() == gate
-                        ? null
-                        : other.gate().tryAdmit();
-                if (request != null) {
-                    borrowed.add(request);
-                }
-                SqlSession<?> holder =
-                        other == null || request == null ? null : other.gate().session();
-                claims.add(new CommitCheck.Claim(FencedLeases.name(token), token, holder));
-            });
-            return step.apply(claims).doFinally(end -> borrowed.forEach(Gate.Request::end));
-        });
-    }
-
-    /** Throws unless a reply for {@link OperatorCalls#token} names the claim's token and holder. */
-    public static void requireHighest(CommitCheck.Claim claim, String reply) {
-        FencingToken own = claim.token();
-        FencingToken highest = OperatorCalls.token(reply).orElse(null);
-        if (highest == null || highest.value() < own.value()) {
-            String message =
-                    "resource '" + excerpt(claim.resource()) + "' has lost its advance to token " + own.value();
-            throw new FencingGuardException(Kind.PERMANENT, message + ": acquire the lock again", null);
-        }
-        if (highest.value() > own.value() || !highest.holder().equals(own.holder())) {
-            throw new StaleTokenException(claim.resource(), own.value(), highest.value(), null);
-        }
+                .onErrorComplete(runner.dialect()::isLost);
     }
 
     /** Gives the guard's statements the leases of the borrower, and reports each error once to the observer. */
@@ -285,6 +389,6 @@ public final class ApplicationTransaction<C> {
         return step.onErrorResume(
                         error -> error != gate.failure(), error -> chain.guard().observed(Mono.error(error)))
                 .onErrorStop()
-                .contextWrite(ofSubscriber -> chain.context);
+                .contextWrite(ofSubscriber -> chain.context());
     }
 }

@@ -67,7 +67,7 @@ public final class CallRunner<C> {
         this.options = Objects.requireNonNull(options, "options");
         this.dialect = pool.dialect(options);
         this.timeouts = new ReplyTimeouts(options.replyTimeout());
-        this.lender = new Lender<>(pool.borrow().map(session -> new Link<>(session, dialect, timeouts)), timeouts);
+        this.lender = new Lender<>(pool.borrow().map(this::link), timeouts);
     }
 
     public FencingGuardOptions options() {
@@ -148,7 +148,34 @@ public final class CallRunner<C> {
     }
 
     Link<C> ofCaller(C connection) {
-        return new Link<>(pool.ofCaller(connection), dialect, timeouts);
+        return link(pool.ofCaller(connection));
+    }
+
+    private Link<C> link(SqlSession<C> session) {
+        Link<C> link = new Link<>(session, dialect, timeouts);
+        link.qualifyWith(fenced.schemas().of(session));
+        return link;
+    }
+
+    /** Asks a connection as the pool lends it, and remembers the schema in which it finds the guard. */
+    Mono<String> locate(String what) {
+        return ask(what, link -> {
+            link.qualifyWith(null);
+            return dialect.locate(link).doOnNext(found -> fenced.schemas().record(link.session(), found));
+        });
+    }
+
+    /** An earlier borrower can have left the session in another schema. The guard then names that of the pool. */
+    private <T> Mono<T> inGuardsSchema(Link<C> link, Function<Link<C>, Mono<T>> body) {
+        return body.apply(link).onErrorResume(error -> {
+            String schema = fenced.schemas().ofPool();
+            if (schema == null || !link.lacksGuard() || link.isUnusable()) {
+                return GuardTransaction.fail(error);
+            }
+            fenced.schemas().record(link.session(), schema);
+            link.qualifyWith(schema);
+            return link.isRepeatable() ? body.apply(link) : GuardTransaction.fail(error);
+        });
     }
 
     /** Translates the error of a user's statement in an open transaction, if it concerns the guard. */
@@ -181,7 +208,7 @@ public final class CallRunner<C> {
 
     private <T> Mono<T> borrow(String what, Function<Link<C>, Mono<T>> body) {
         Mono<T> attempt = lender.lend(link -> dialect.inAutoCommit(
-                        link, what, () -> body.apply(link).onErrorResume(e -> dialect.failed(link, e)))
+                        link, what, () -> inGuardsSchema(link, body).onErrorResume(e -> dialect.failed(link, e)))
                 .onErrorMap(e -> link.isToRepeat(), DeadConnection::new));
         return onCleanConnection(what, attempt, OTHERS).onErrorStop(); // G11
     }

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The errors and the transactions of one kind of database. */
@@ -45,8 +46,24 @@ public interface Dialect {
     /** Tells whether a user's text plainly ends the open transaction. */
     boolean endsTransaction(String sql);
 
-    /** Tells from its text which effect an application's statement can have. */
-    StatementKind kindOf(String sql);
+    /** Returns the effects of an application's text, behind those of the earlier texts of its batch. */
+    UserStatement read(UserStatement earlier, String sql);
+
+    /** Returns a text that no longer asks the server for the previous statement's counts, or null if it has to. */
+    @Nullable
+    String withRowCount(String sql, long rows);
+
+    /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
+    Mono<String> locate(Link<?> link);
+
+    /** Returns a statement of the guard that names the schema of its tables and routines. */
+    String qualified(String sql, String schema);
+
+    /** Tells whether a driver's error means that the session has not found one of the guard's tables or routines. */
+    boolean lacksGuard(Throwable error);
+
+    /** Reports the sessions that the server says it has ended, if any statement of the guard can end one. */
+    default void heard(Reply reply) {}
 
     /** Rolls back, and restores the settings of the session. */
     Mono<Void> rollBack(Link<?> link);

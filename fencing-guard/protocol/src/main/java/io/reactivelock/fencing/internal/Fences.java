@@ -3,6 +3,7 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -51,8 +52,8 @@ public interface Fences {
     @Nullable
     BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites();
 
-    /** Returns the statements for one transaction of the application. */
-    CommitCheck commitCheck(Link<?> callers, String what);
+    /** Returns the statements for the transactions of an application under some leases. */
+    Entries entries(Link<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionNotes notes);
 
     void requireWrite(String sql);
 

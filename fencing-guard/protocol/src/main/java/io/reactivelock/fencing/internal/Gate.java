@@ -2,8 +2,7 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import java.util.Objects;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -25,9 +24,10 @@ public final class Gate {
     private final Sinks.Empty<Void> quiet = Sinks.unsafe().empty();
     private int running;
     private volatile boolean isRevoked;
+    private volatile boolean hasFailedRequest;
     private volatile @Nullable FencingGuardException misuse;
     private volatile @Nullable Throwable failure;
-    private volatile Consumer<Throwable> onFailure = error -> {};
+    private volatile Function<Throwable, Mono<Throwable>> explanation = Mono::just;
     private volatile Predicate<String> isEnding = sql -> false;
 
     /**
@@ -37,10 +37,6 @@ public final class Gate {
         this.what = what;
         this.session = session;
         this.needsTransaction = needsTransaction;
-    }
-
-    SqlSession<?> session() {
-        return session;
     }
 
     /** A request that may still be on its way to the server. */
@@ -77,15 +73,6 @@ public final class Gate {
             }
         }
         throw isLate ? late() : misused("the work ended the transaction itself, so its later statements are refused");
-    }
-
-    /** Admits a request of the guard that relies on this transaction, unless the work has ended. */
-    synchronized @Nullable Request tryAdmit() {
-        if (isRevoked) {
-            return null;
-        }
-        running++;
-        return new Request();
     }
 
     /** Refuses a method that begins or ends a transaction. The call then fails, even if the work drops this error. */
@@ -133,15 +120,20 @@ public final class Gate {
         return failure;
     }
 
-    /** Sets the listener for the errors of the work's requests. */
-    void whenFailed(Consumer<Throwable> listener) {
-        onFailure = listener;
+    /** Sets the translation of the errors of the work's requests. It may ask the server. */
+    void explainWith(Function<Throwable, Mono<Throwable>> translation) {
+        explanation = translation;
     }
 
-    /** Notes the error of a request. Returns its reason, if the server only complains about an aborted transaction. */
-    public Throwable failed(Throwable error) {
-        onFailure.accept(error);
-        return Objects.requireNonNullElse(failure, error);
+    /** Emits the error to report for a failed request. After a doom, the server only complains about its effects. */
+    public Mono<Throwable> failed(Throwable error) {
+        hasFailedRequest = true;
+        Throwable reason = failure;
+        return reason == null ? explanation.apply(error) : Mono.just(reason);
+    }
+
+    public boolean hasFailedRequest() {
+        return hasFailedRequest;
     }
 
     /** Tells whether no request is running. */
@@ -171,6 +163,11 @@ public final class Gate {
 
     Mono<Void> quiet() {
         return quiet.asMono();
+    }
+
+    /** Revokes the gate, and completes after its last request. */
+    public Mono<Void> close() {
+        return Mono.defer(() -> revoke() ? Mono.empty() : quiet());
     }
 
     /** Returns the reason for which the transaction must not commit, if the work has given one. */

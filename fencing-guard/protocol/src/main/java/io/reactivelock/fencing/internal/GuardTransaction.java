@@ -154,9 +154,6 @@ public final class GuardTransaction<C> {
         if (refusesEndings) {
             gate.refuseTexts(dialect::endsTransaction);
         }
-        if (checked != null) {
-            fenced.hold(checked, gate);
-        }
         Disposable signs = keepAlive.get();
         Mono<T> value = firstValue(link.session().handle(gate), work);
         return link.unlessCancelled(value.contextWrite(ofProtocol -> context))

@@ -1,16 +1,13 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
-import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.HolderSilence;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -25,32 +22,9 @@ import reactor.util.context.ContextView;
 public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) {
     private static final KeepAlive NONE = new KeepAlive(null, () -> Duration.ZERO);
 
-    private static final FencingGuardOptions UNLIMITED =
-            FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofDays(1));
-
     /** If the tokens have several leases, the first to expire counts. */
     public static KeepAlive of(
             Leases leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
-        Supplier<Duration> first = first(leases, context, tokens);
-        return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
-    }
-
-    /** Returns a limit that only a paused holder meets, for a transaction that may last as long as its leases. */
-    static KeepAlive whileValid(ContextView context, Collection<FencingToken> tokens) {
-        // a Context that was captured from thread-locals has the innermost lease, but no key for its name
-        Leases underAnyKey = (all, token) -> all.stream()
-                .flatMap(entry -> entry.getValue() instanceof Lease lease ? Stream.of(lease) : Stream.empty())
-                .filter(lease -> lease.token().equals(token))
-                .findAny()
-                .map(lease -> Leases.weakly(lease, Lease::remaining))
-                .orElse(null);
-        Supplier<Duration> first = Objects.requireNonNull(first(underAnyKey, context, tokens));
-        return new KeepAlive(
-                new HolderSilence(HolderSilence.of(first.get(), UNLIMITED).limit(), Long.MAX_VALUE), first);
-    }
-
-    private static @Nullable Supplier<Duration> first(
-            Leases leases, ContextView context, Collection<FencingToken> tokens) {
         Supplier<Duration> first = null;
         for (FencingToken token : tokens) {
             Supplier<Duration> lease = leases.remaining(context, token);
@@ -58,7 +32,7 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
                 first = lease;
             }
         }
-        return first;
+        return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
     }
 
     /** Returns a check with the idle timeout that the lease allows. */

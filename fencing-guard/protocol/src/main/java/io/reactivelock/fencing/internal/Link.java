@@ -22,6 +22,8 @@ public final class Link<C> extends Borrowed {
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
+    private volatile @Nullable String schema;
+    private volatile boolean lacksGuard;
     private volatile @Nullable String pinnedSession;
     private volatile boolean isRepeatable = true;
     private volatile boolean isLost;
@@ -48,7 +50,41 @@ public final class Link<C> extends Borrowed {
     }
 
     public Mono<Reply> send(Sql statement) {
-        return limit(session.send(statement));
+        return limit(request(statement));
+    }
+
+    /** Sends without a reply timeout, for a statement that can queue behind an application's, or run its triggers. */
+    public Mono<Reply> sendPatiently(String sql) {
+        return request(Sql.of(sql)).onErrorMap(this::noticed);
+    }
+
+    private Mono<Reply> request(Sql statement) {
+        return Mono.defer(() -> {
+                    String known = schema;
+                    return session.send(
+                            known == null
+                                    ? statement
+                                    : new Sql(
+                                            dialect.qualified(statement.text(), known),
+                                            statement.values(),
+                                            statement.isOfUser()));
+                })
+                .doOnNext(dialect::heard);
+    }
+
+    /** Sets the schema of the guard's names. Without one, the session looks for them as for any other name. */
+    void qualifyWith(@Nullable String value) {
+        schema = value;
+    }
+
+    /** Tells whether the session has looked for one of the guard's names by itself, and has not found it. */
+    boolean lacksGuard() {
+        return lacksGuard;
+    }
+
+    /** Tells whether no work or statement of a user has run. */
+    boolean isRepeatable() {
+        return isRepeatable;
     }
 
     public Mono<Reply> send(FenceCall call) {
@@ -89,6 +125,7 @@ public final class Link<C> extends Borrowed {
             isSilent |= error instanceof TimeoutException;
             isLost |= dialect.isLost(error);
         }
+        lacksGuard |= schema == null && dialect.lacksGuard(error);
         return dialect.isForeignTransaction(error) ? foreignTransaction() : error;
     }
 

@@ -16,7 +16,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
-import reactor.util.context.ContextView;
 
 /**
  * The guard on any driver and database. It rejects a call that would wait for itself, and reports to the observer.
@@ -62,16 +61,17 @@ public final class SqlGuard<C> {
     }
 
     public Mono<Void> createSchema() {
-        return observed(fences.createSchema());
+        return observed(
+                fences.createSchema().then(runner.locate("createSchema")).then());
     }
 
     public Mono<Void> verifySchema() {
-        return observed(fences.verifySchema());
+        return observed(
+                fences.verifySchema().then(runner.locate("verifySchema")).then());
     }
 
     public Mono<Void> enforce(String table, String resource) {
-        return observed(fences.enforce(table, resource))
-                .doOnSuccess(done -> runner.fenced().forgetEnforcedTables());
+        return observed(fences.enforce(table, resource));
     }
 
     public Mono<Void> lift(String table) {
@@ -186,9 +186,14 @@ public final class SqlGuard<C> {
         runner.fenced().advanced(this, resource, token);
     }
 
-    /** Reads the text of an application's statement. */
-    public UserStatement statement(String sql) {
-        return new UserStatement(runner.dialect().kindOf(sql), sql);
+    /** Returns the effects of an application's text, behind those of the earlier texts of its batch. */
+    public UserStatement read(UserStatement earlier, String sql) {
+        return runner.dialect().read(earlier, sql);
+    }
+
+    /** Returns a text with the count of the previous statement in the place of its question, or null if it has none. */
+    public @Nullable String withRowCount(String sql, long rows) {
+        return runner.dialect().withRowCount(sql, rows);
     }
 
     CallRunner<C> runner() {
@@ -197,11 +202,6 @@ public final class SqlGuard<C> {
 
     Fences fences() {
         return fences;
-    }
-
-    /** Tells whether a Context belongs to the work of a write to this resource. */
-    boolean isWriting(ContextView context, String resource) {
-        return context.hasKey(new NestedWriteCheck(database, resource));
     }
 
     private Link<C> callers(C connection) {

@@ -40,6 +40,11 @@ public interface SqlSession<C> {
     /** Tells whether the connection is still open, without a round trip. */
     Mono<Boolean> isConnected();
 
+    /** Tells whether the session is gone, after an error that the dialect takes for the loss of its connection. */
+    default Mono<Boolean> hasEnded() {
+        return Mono.just(true);
+    }
+
     /** Returns an object that stays the same for each borrower of this connection. */
     Object identity();
 

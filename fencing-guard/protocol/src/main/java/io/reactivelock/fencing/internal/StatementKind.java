@@ -1,22 +1,42 @@
 package io.reactivelock.fencing.internal;
 
-/** The effect that an application's statement can have. A statement counts as a write unless it is plainly a read. */
+/**
+ * The effect that one statement of an application can have. The first six kinds are in the order of their weight. A
+ * kind only saves work inside a transaction, because each commit is checked whatever has preceded it.
+ */
 public enum StatementKind {
-    /** Writes nothing. */
+    /** Reads no table and writes nothing, so it may precede the snapshot of its transaction. */
+    SETTING,
+
+    /** A query that shows no sign of a write. */
     READ,
-    /** Begins or commits a transaction, and writes nothing itself. */
-    CONTROL,
+
     /** A query that locks rows, or calls a function that may write. */
     QUERY,
-    WRITE,
-    /** A write that may commit the transaction, so the check must precede it. */
-    COMMITTING,
-    /** Maintenance that the server refuses inside a transaction. */
-    OUTSIDE;
 
-    /** Returns the kind of a batch that has statements of both kinds. */
-    public StatementKind and(StatementKind other) {
-        StatementKind higher = compareTo(other) > 0 ? this : other;
-        return this == CONTROL || other == CONTROL || higher == OUTSIDE ? COMMITTING : higher;
-    }
+    WRITE,
+
+    /** Maintenance that the server refuses inside a transaction. */
+    MAINTENANCE,
+
+    /** A write that may commit by itself, such as the call of a procedure. */
+    PROCEDURE,
+
+    /** A setting for the isolation level or the access mode of the transaction. */
+    MODE,
+
+    /** A setting for the schema in which the session looks for names. */
+    SCHEMA,
+
+    /** The mark of a batch, whose statements a driver in auto-commit may commit one by one. */
+    SERIES,
+
+    BEGIN,
+    COMMIT,
+    ROLLBACK,
+    AUTO_COMMIT_ON,
+    AUTO_COMMIT_OFF,
+
+    /** A statement after which the guard could no longer check, such as a lock of tables that hides the fence. */
+    UNCHECKABLE
 }

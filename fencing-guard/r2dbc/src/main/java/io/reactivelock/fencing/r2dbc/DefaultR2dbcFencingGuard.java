@@ -16,8 +16,6 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.fencing.r2dbc.internal.RecordedBinds;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -151,13 +149,12 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
 
     @Override
     public Mono<Void> check(Connection connection, String resource, FencingToken token) {
-        return CheckedConnections.check(
-                connection, Collections.singleton(token), on -> guard.check(on, resource, token));
+        return CheckedConnections.check(connection, on -> guard.check(on, resource, token));
     }
 
     @Override
     public Mono<Void> check(Connection connection, Map<String, FencingToken> tokens) {
-        return CheckedConnections.check(connection, new ArrayList<>(tokens.values()), on -> guard.check(on, tokens));
+        return CheckedConnections.check(connection, on -> guard.check(on, tokens));
     }
 
     @Override

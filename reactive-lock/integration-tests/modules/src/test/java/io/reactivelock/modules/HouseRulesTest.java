@@ -210,9 +210,9 @@ class HouseRulesTest {
                 in("io.reactivelock.fencing.postgresql"),
                 "io.reactivelock",
                 "io.reactivelock.fencing",
-                "io.reactivelock.fencing.postgresql");
+                "io.reactivelock.fencing.postgresql..");
         protocolNeedsOnly("io.reactivelock.fencing.internal");
-        protocolNeedsOnly("io.reactivelock.fencing.internal.postgresql");
+        protocolNeedsOnly("io.reactivelock.fencing.internal.postgresql", "io.reactivelock.fencing.postgresql.internal");
         protocolNeedsOnly("io.reactivelock.fencing.internal.mysql", "io.reactivelock.fencing.mysql.internal");
         needsOnly(
                 in("io.reactivelock.fencing.r2dbc.."),

@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The guard's tables and procedures. Only missing objects are created, because even {@code IF NOT EXISTS} waits for the
+ * The guard's tables, indexes and procedures. Only missing objects are created, because even {@code IF NOT EXISTS} waits for the
  * users of an existing one. Immutable.
  */
 public final class MySqlSchema {
@@ -24,14 +24,21 @@ public final class MySqlSchema {
     public static final String EXISTING = "SELECT CONVERT(TABLE_NAME USING utf8mb4) FROM information_schema.TABLES"
             + " WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME LIKE 'fencing%' AND ENGINE = 'InnoDB'"
             + " UNION ALL SELECT CONVERT(ROUTINE_NAME USING utf8mb4) FROM information_schema.ROUTINES"
-            + " WHERE ROUTINE_SCHEMA = DATABASE() AND ROUTINE_NAME LIKE 'fencing%' AND ROUTINE_TYPE = 'PROCEDURE'";
+            + " WHERE ROUTINE_SCHEMA = DATABASE() AND ROUTINE_NAME LIKE 'fencing%' AND ROUTINE_TYPE = 'PROCEDURE'"
+            + " UNION SELECT CONVERT(INDEX_NAME USING utf8mb4) FROM information_schema.STATISTICS"
+            + " WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = 'fencing_guard'";
 
     /** Precedes the creation of objects. A procedure keeps this mode, whatever the mode of its caller. */
     public static final String MODE = "SET @@session.sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";
 
     private static final String SCRIPT = "/io/reactivelock/fencing/mysql/fencing_guard.sql";
-    private static final Pattern OBJECT =
-            Pattern.compile("^CREATE \\w+ IF NOT EXISTS (\\w+).*?(?=^//$)", Pattern.MULTILINE | Pattern.DOTALL);
+    private static final String INDEX = "fencing_guard_lease";
+
+    /** A table or procedure, or the text with which the script adds an index to the table of an earlier release. */
+    private static final Pattern OBJECT = Pattern.compile(
+            "^CREATE \\w+ IF NOT EXISTS (\\w+).*?(?=^//$)|CREATE UNIQUE INDEX (\\w+)[^']*",
+            Pattern.MULTILINE | Pattern.DOTALL);
+
     private static final Map<String, String> OBJECTS = read();
     private static final MySqlSchema INSTANCE = new MySqlSchema();
 
@@ -48,7 +55,11 @@ public final class MySqlSchema {
      * {@link #verify} the result.
      */
     public List<String> create(Collection<String> existing) {
-        return missing(existing).stream().map(OBJECTS::get).toList();
+        return missing(existing).stream()
+                // a new table comes with its index, so its creator needs no right to add one
+                .filter(name -> !name.equals(INDEX) || existing.contains("fencing_guard"))
+                .map(OBJECTS::get)
+                .toList();
     }
 
     /** Throws a permanent exception if an object is missing from the reply of {@link #EXISTING}. */
@@ -82,7 +93,9 @@ public final class MySqlSchema {
             Matcher object = OBJECT.matcher(new String(script.readAllBytes(), UTF_8).replaceAll(" *-- .*", ""));
             while (object.find()) {
                 // MySQL before 8.0.29 has no IF NOT EXISTS for procedures
-                objects.put(object.group(1), object.group().replace("PROCEDURE IF NOT EXISTS", "PROCEDURE"));
+                objects.put(
+                        Objects.requireNonNullElse(object.group(1), object.group(2)),
+                        object.group().replace("PROCEDURE IF NOT EXISTS", "PROCEDURE"));
             }
             return objects;
         } catch (IOException e) {

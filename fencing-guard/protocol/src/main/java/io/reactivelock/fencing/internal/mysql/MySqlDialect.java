@@ -15,7 +15,8 @@ import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
-import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.StatementText;
+import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.sql.internal.MySqlAddress;
 import io.reactivelock.sql.internal.MySqlSessions;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The errors and the transactions of MySQL and MariaDB. A connection goes back with its own settings, or is closed. */
@@ -189,8 +191,34 @@ public final class MySqlDialect implements Dialect {
     }
 
     @Override
-    public StatementKind kindOf(String sql) {
-        return MySqlStatements.kindOf(sql);
+    public UserStatement read(UserStatement earlier, String sql) {
+        return MySqlStatements.read(earlier, sql);
+    }
+
+    @Override
+    public @Nullable String withRowCount(String sql, long rows) {
+        return MySqlStatements.withRowCount(sql, rows);
+    }
+
+    /** A procedure answers, because a query of the catalogue could begin a transaction. */
+    @Override
+    public Mono<String> locate(Link<?> link) {
+        return link.row(Sql.of("CALL fencing_guard_locate()"))
+                .map(reply -> MySqlTable.quoted(reply.text()))
+                .onErrorComplete(errors::lacksProcedure);
+    }
+
+    /** The body of a new routine or trigger belongs to the database in which it is created. */
+    @Override
+    public String qualified(String sql, String schema) {
+        return StatementText.verb(sql).equals("create")
+                ? sql
+                : StatementText.qualified(sql, MySqlStatements.readings(sql).get(0), schema);
+    }
+
+    @Override
+    public boolean lacksGuard(Throwable error) {
+        return errors.lacksGuard(error);
     }
 
     /**

@@ -160,6 +160,14 @@ public final class MySqlErrors {
         return Set.of(1046, 1305, 1370).contains(numbers.applyAsInt(error));
     }
 
+    /** Tells whether the session's database lacks a table or procedure of the guard, as far as this user can see. */
+    boolean lacksGuard(Throwable error) {
+        String message = String.valueOf(error.getMessage());
+        return Set.of(1142, 1146, 1305, 1370).contains(numbers.applyAsInt(error))
+                && message.contains("fencing_guard")
+                && !message.contains("SAVEPOINT");
+    }
+
     /** Tells whether an insert met an existing row. The transaction stays open. */
     public boolean isDuplicateKey(Throwable error) {
         return numbers.applyAsInt(error) == 1062;
@@ -198,7 +206,7 @@ public final class MySqlErrors {
 
     /** Tells whether DDL failed because another session has just created or dropped the same object. */
     public boolean isAlreadyDone(Throwable error) {
-        return Set.of(1050, 1060, 1304, 1359, 1360).contains(numbers.applyAsInt(error));
+        return Set.of(1050, 1060, 1061, 1304, 1359, 1360).contains(numbers.applyAsInt(error));
     }
 
     /** Tells whether {@link MySqlFenceSql#update} wrote nothing because it met a lock or an enforced table. */

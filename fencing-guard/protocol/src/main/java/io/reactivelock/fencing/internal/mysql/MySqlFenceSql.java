@@ -8,6 +8,9 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,8 +39,12 @@ final class MySqlFenceSql {
     private final int lockSeconds;
     private final int idleSeconds;
 
+    /** The time for which an advance waits for an entered transaction, before it ends that session. */
+    private final int graceMillis;
+
     MySqlFenceSql(FencingGuardOptions options) {
         this.lockSeconds = MySqlArguments.seconds(options.lockTimeout());
+        this.graceMillis = (int) Math.min(1_000, options.lockTimeout().toMillis() / 5);
         this.idleSeconds = MySqlArguments.seconds(options.idleInTransactionTimeout());
     }
 
@@ -61,9 +68,9 @@ final class MySqlFenceSql {
         String name = MySqlArguments.resource(resource, token);
         return new FenceCall(
                 "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
-                "CALL fencing_guard_advance(UNHEX(?), ?, UNHEX(?), ?)",
+                "CALL fencing_guard_advance_2(UNHEX(?), ?, UNHEX(?), ?, ?)",
                 0,
-                List.of(name, token.value(), holder(token), lockSeconds));
+                List.of(name, token.value(), holder(token), lockSeconds, graceMillis));
     }
 
     /**
@@ -130,23 +137,34 @@ final class MySqlFenceSql {
         MySqlArguments.requireToken("upTo", upTo);
         return new FenceCall(
                 "fenceOff of resource '" + excerpt(resource) + "' up to token " + upTo,
-                "CALL fencing_guard_fence_off(UNHEX(?), ?, ?)",
+                "CALL fencing_guard_fence_off_2(UNHEX(?), ?, ?, ?)",
                 0,
-                List.of(name, upTo, lockSeconds));
+                List.of(name, upTo, lockSeconds, graceMillis));
     }
 
     /**
-     * Returns the call that locks a fence, and replies with a row for {@code OperatorCalls} if the fence exists.
+     * Returns the call that lets an application's transaction enter. The script explains its steps.
      *
-     * @param skipsLocked whether a fence that another session has locked counts as missing
+     * @param due the resources whose fences it must advance first
      */
-    static FenceCall lockedToken(String resource, boolean skipsLocked) {
-        return new FenceCall(
-                "check of resource '" + excerpt(resource) + "'",
-                "SELECT CONCAT(token, '@', LOWER(HEX(holder))) FROM fencing_guard WHERE resource = UNHEX(?) "
-                        + (skipsLocked ? "FOR UPDATE SKIP LOCKED" : "LOCK IN SHARE MODE"),
-                0,
-                List.of(MySqlArguments.hex(resource)));
+    String enter(SortedMap<String, FencingToken> tokens, Set<String> due, String steps) {
+        return "CALL fencing_guard_enter('" + leases(tokens, due) + "', '" + steps + "', " + lockSeconds + ", "
+                + graceMillis + ")";
+    }
+
+    /** Returns the call that checks an application's transaction. The script explains its purposes. */
+    String hold(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
+        return "CALL fencing_guard_hold('" + leases(tokens, Set.of()) + "', '" + purpose + "', " + lockSeconds + ", "
+                + isInCluster + ")";
+    }
+
+    /** The list has only digits and separators, so it is a safe literal in each mode and character set. */
+    private static String leases(SortedMap<String, FencingToken> tokens, Set<String> due) {
+        return tokens.entrySet().stream()
+                .map(one -> MySqlArguments.resource(one.getKey(), one.getValue()) + ":"
+                        + one.getValue().value() + ":" + holder(one.getValue())
+                        + (due.contains(one.getKey()) ? ":1," : ":0,"))
+                .collect(Collectors.joining());
     }
 
     /** Returns the call that reads a fence. It replies with {@link #READ_ONLY} or a text for {@code OperatorCalls}. */

@@ -1,19 +1,25 @@
 package io.reactivelock.fencing.internal.mysql;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.CommitCheck;
+import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -21,6 +27,8 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -28,6 +36,8 @@ import reactor.util.context.ContextView;
 
 /** The guard that sends the calls of {@link MySqlFenceSql}. */
 final class MySqlFences implements Fences {
+    private static final Pattern ENDED = Pattern.compile("(\\p{XDigit}++):(\\d++)");
+
     private final CallRunner<?> runner;
     private final MySqlDialect dialect;
     private final MySqlErrors errors;
@@ -35,12 +45,15 @@ final class MySqlFences implements Fences {
     private final MySqlFenceSql fence;
     private final MySqlDefinitions definitions;
     private final MySqlUpdates updates;
+    private final GuardObservation observation;
+    private final MySqlReleasedTriggers releasedTriggers = new MySqlReleasedTriggers();
 
     MySqlFences(CallRunner<?> runner, MySqlDialect dialect, Leases leases) {
         this.runner = runner;
         this.dialect = dialect;
         this.errors = dialect.errors();
         this.leases = leases;
+        this.observation = GuardObservation.of(runner.options());
         this.fence = new MySqlFenceSql(runner.options());
         this.definitions = new MySqlDefinitions(runner, errors);
         this.updates = new MySqlUpdates(runner, errors);
@@ -58,7 +71,7 @@ final class MySqlFences implements Fences {
 
     @Override
     public Mono<Void> enforce(String table, String resource) {
-        return definitions.enforce(table, resource);
+        return definitions.enforce(table, resource).doOnSuccess(done -> releasedTriggers.forget());
     }
 
     @Override
@@ -100,16 +113,9 @@ final class MySqlFences implements Fences {
                                         .then())));
     }
 
-    /** Advances on a caller's connection. A lost reply is transient there, because the caller has written nothing. */
-    Mono<Void> advance(Link<?> callers, String resource, FencingToken token) {
-        FenceCall call = fence.advance(resource, token);
-        return callers.row(call)
-                .onErrorMap(e -> errors.ofCaller(call.what(), errors.ofFence(call.what(), resource, token, e)))
-                .then();
-    }
-
     private Mono<Void> advance(Link<?> link, String resource, FencingToken token, FenceCall call) {
         return link.row(call)
+                .doOnNext(this::reportEnded)
                 .onErrorMap(e -> errors.own(call.what(), Stage.COMMIT, errors.ofFence(call.what(), resource, token, e)))
                 .then();
     }
@@ -127,6 +133,7 @@ final class MySqlFences implements Fences {
                 runner.procedures(
                         call.what(),
                         link -> link.row(call)
+                                .doOnNext(this::reportEnded)
                                 .map(reply -> reply.text().equals(MySqlFenceSql.COMMITTED))
                                 .onErrorMap(e -> errors.ofFence(call.what(), e))));
     }
@@ -186,8 +193,27 @@ final class MySqlFences implements Fences {
     }
 
     @Override
-    public CommitCheck commitCheck(Link<?> callers, String what) {
-        return new MySqlCommitCheck(callers, this, errors, what);
+    public Entries entries(Link<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionNotes notes) {
+        return new MySqlEntries(callers, this, errors, what, tokens, notes);
+    }
+
+    MySqlFenceSql sql() {
+        return fence;
+    }
+
+    MySqlReleasedTriggers releasedTriggers() {
+        return releasedTriggers;
+    }
+
+    /** Reports the sessions that a procedure lists in its second column, each as "resource:session". */
+    void reportEnded(Reply reply) {
+        for (List<@Nullable Object> row : reply.rows()) {
+            Matcher ended = ENDED.matcher(String.valueOf(row.get(1)));
+            while (ended.find()) {
+                String resource = new String(HexFormat.of().parseHex(ended.group(1)), UTF_8);
+                observation.sessionEnded(resource, Long.parseLong(ended.group(2)));
+            }
+        }
     }
 
     Mono<Boolean> isInCluster(Link<?> link, String what) {

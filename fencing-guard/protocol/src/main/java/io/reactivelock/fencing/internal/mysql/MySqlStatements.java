@@ -1,38 +1,182 @@
 package io.reactivelock.fencing.internal.mysql;
 
+import static io.reactivelock.fencing.internal.StatementKind.BEGIN;
+import static io.reactivelock.fencing.internal.StatementKind.COMMIT;
+import static io.reactivelock.fencing.internal.StatementKind.PROCEDURE;
+import static io.reactivelock.fencing.internal.StatementKind.ROLLBACK;
+import static io.reactivelock.fencing.internal.StatementKind.SETTING;
+import static io.reactivelock.fencing.internal.StatementKind.UNCHECKABLE;
+
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.StatementText;
-import java.util.Locale;
+import io.reactivelock.fencing.internal.UserStatement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** The effect of an application's statement on MySQL and MariaDB, as far as its text shows it. */
+/**
+ * The effects of an application's text on MySQL and MariaDB, as far as that text shows them. A statement that is not
+ * known to do less counts as a procedure, because these servers commit at many kinds of statement.
+ */
 final class MySqlStatements {
 
     private static final int FLAGS = Pattern.CASE_INSENSITIVE | Pattern.DOTALL;
 
+    /** The quoted texts and comments of a statement, for each treatment of backslashes and executable comments. */
+    private static final List<Pattern> READINGS = Stream.of("", "'", "'\"")
+            .flatMap(escaping -> Stream.of("", "(?!M?!)").map(skipped -> reading(escaping, skipped)))
+            .toList();
+
+    private static final Pattern MALFORMED = Pattern.compile("['\"`]|\\\\(?!N)");
+    private static final Pattern EXECUTABLE_MARK = Pattern.compile("/\\*M?!\\d*+|\\*/");
+
     private static final Pattern KEEPS_TRANSACTION =
             Pattern.compile("\\s++(?:not\\s++atomic|prepare|(?:or\\s++replace\\s++)?temporary)\\b", FLAGS);
+    private static final Pattern PLAIN_BEGIN = Pattern.compile("\\s*+(?:work\\s*+)?$|\\s++transaction\\b", FLAGS);
+    private static final Pattern PLAIN_END =
+            Pattern.compile("(?:\\s++work)?(?:\\s++and\\s++no\\s++chain)?(?:\\s++no\\s++release)?\\s*+$", FLAGS);
+    private static final Pattern CHAIN = Pattern.compile("(?:\\s++work)?\\s++and\\s++chain\\b", FLAGS);
+    private static final Pattern WITH_LOCK = Pattern.compile(".*\\b(?:read\\s++lock|for\\s++export)\\b", FLAGS);
+    private static final Pattern STARTS = Pattern.compile("\\s++(?:start|begin)\\b", FLAGS);
+    private static final Pattern TABLES = Pattern.compile("\\s++tables?\\b", FLAGS);
+
+    private static final String AUTO_COMMIT =
+            "(?:(?:session|local)\\s++|@@(?:session\\.|local\\.)?)?autocommit\\s*+:?=\\s*+";
+    private static final Pattern TURNS_ON = Pattern.compile("\\s++" + AUTO_COMMIT + "(?:1|on|true)\\s*+$", FLAGS);
+    private static final Pattern TURNS_OFF = Pattern.compile("\\s++" + AUTO_COMMIT + "(?:0|off|false)\\s*+$", FLAGS);
+    private static final Pattern SETS_AUTO_COMMIT = Pattern.compile("(?:.*,)?\\s*+" + AUTO_COMMIT, FLAGS);
+    private static final Pattern SETS_MODE = Pattern.compile("\\s++(?:transaction\\b|@@(?:transaction|tx)_)", FLAGS);
+
+    /** MariaDB's {@code SET STATEMENT} runs another statement, and a change of an account commits. */
+    private static final Pattern SETS_MORE = Pattern.compile("\\s++(?:statement|password|default\\s++role)\\b", FLAGS);
+
+    private static final Pattern COMPUTES = Pattern.compile(".*\\(", FLAGS);
+
+    /** A call whose answer is that of the session's previous statement. */
+    private static final Pattern COUNT = Pattern.compile("(?<![\\w.$])(row_count|found_rows)\\s*+\\(\\s*+\\)", FLAGS);
 
     private MySqlStatements() {}
 
-    /** An unknown verb counts as one that commits, because DDL does and a procedure can. */
-    static StatementKind kindOf(String sql) {
-        if (StatementText.hasSeveralStatements(sql)) {
-            return StatementKind.COMMITTING;
-        }
-        return StatementText.verb(sql).equals("set")
-                ? ofSetting(sql.toLowerCase(Locale.ROOT))
-                : StatementText.kindOf(sql, StatementKind.COMMITTING);
+    /** A text whose statements depend on the server's mode or version counts as one procedure. */
+    static UserStatement read(UserStatement earlier, String sql) {
+        List<String> readings = readings(sql);
+        List<List<StatementKind>> kinds =
+                readings.stream().map(MySqlStatements::kindsOf).distinct().toList();
+        boolean isCheckable =
+                kinds.stream().flatMap(List::stream).noneMatch(kind -> kind == UNCHECKABLE || isSwitch(kind));
+        UserStatement all =
+                kinds.size() == 1 ? earlier.then(kinds.get(0)) : earlier.then(isCheckable ? PROCEDURE : UNCHECKABLE);
+        return COUNT.matcher(readings.get(0)).find() ? all.askingForCounts() : all;
     }
 
-    /** MariaDB's {@code SET STATEMENT} runs another statement, and a value can come from a function. */
-    private static StatementKind ofSetting(String sql) {
-        if (sql.contains("autocommit")) {
-            return StatementKind.CONTROL;
+    private static boolean isSwitch(StatementKind kind) {
+        return kind == StatementKind.AUTO_COMMIT_ON || kind == StatementKind.AUTO_COMMIT_OFF;
+    }
+
+    /** Returns the code of each reading. One with a stray quote or backslash counts only if all readings have one. */
+    static List<String> readings(String sql) {
+        boolean isUnambiguous = sql.indexOf('\\') < 0 && sql.indexOf('!') < 0;
+        List<String> all = READINGS.stream()
+                .limit(isUnambiguous ? 1 : READINGS.size())
+                .map(reading -> reading.matcher(sql).replaceAll(found -> {
+                    int length = found.end() - found.start();
+                    boolean isQuoted = "'\"`".indexOf(sql.charAt(found.start())) >= 0;
+                    return isQuoted ? StatementText.blankQuoted(length) : " ".repeat(length);
+                }))
+                .toList();
+        List<String> wellFormed =
+                all.stream().filter(code -> !MALFORMED.matcher(code).find()).toList();
+        return wellFormed.isEmpty() ? all : wellFormed;
+    }
+
+    /**
+     * @param escaping the quotes in which a backslash escapes
+     * @param skipped the condition for the start of a comment that the server skips
+     */
+    private static Pattern reading(String escaping, String skipped) {
+        String quoted = Stream.of("'", "\"", "`")
+                .map(quote -> (escaping.contains(quote) ? "Q(?:[^Q\\\\]++|\\\\.)*+Q" : "Q[^Q]*+Q").replace("Q", quote))
+                .collect(Collectors.joining("|"));
+        return Pattern.compile(
+                quoted + "|/\\*" + skipped + ".*?(?:\\*/|\\z)|(?:#|--(?![^\\x00- ]))[^\\n]*+", Pattern.DOTALL);
+    }
+
+    /** The statements before an END are the body of a routine or a block. */
+    private static List<StatementKind> kindsOf(String code) {
+        List<String> statements =
+                StatementText.statements(EXECUTABLE_MARK.matcher(code).replaceAll(" "));
+        if (statements.stream().map(StatementText::verb).anyMatch("end"::equals)) {
+            return List.of(PROCEDURE);
         }
-        return sql.contains("statement") || StatementText.callsFunction(sql)
-                ? StatementKind.COMMITTING
-                : StatementKind.READ;
+        List<StatementKind> kinds = new ArrayList<>();
+        for (String statement : statements) {
+            StatementKind kind = kindOf(statement);
+            kinds.add(isSwitch(kind) && statements.size() > 1 ? UNCHECKABLE : kind);
+            if ((kind == COMMIT || kind == ROLLBACK) && StatementText.continuesWith(statement, CHAIN)) {
+                kinds.add(BEGIN);
+            }
+        }
+        return kinds;
+    }
+
+    private static StatementKind kindOf(String statement) {
+        Predicate<Pattern> follows = rest -> StatementText.continuesWith(statement, rest);
+        String verb = StatementText.verb(statement);
+        return switch (verb) {
+            case "select", "with", "values", "table", "explain", "describe", "desc" -> StatementText.ofQuery(statement);
+            case "insert", "update", "delete", "replace" -> StatementKind.WRITE;
+            case "do" -> StatementKind.QUERY;
+            case "savepoint" -> StatementKind.READ;
+            case "show", "get", "help", "kill", "prepare", "deallocate", "release" -> SETTING;
+            case "use" -> StatementKind.SCHEMA;
+            case "set" -> ofSetting(follows);
+            case "begin", "start" -> follows.test(PLAIN_BEGIN) ? BEGIN : PROCEDURE;
+            case "commit", "rollback" -> {
+                if (follows.test(PLAIN_END) || follows.test(CHAIN)) {
+                    yield verb.equals("commit") ? COMMIT : ROLLBACK;
+                }
+                yield StatementText.isToSavepoint(statement) ? SETTING : PROCEDURE;
+            }
+            // The guard's own table would be out of reach, or no statement of the guard could commit.
+            case "lock" -> follows.test(TABLES) ? UNCHECKABLE : PROCEDURE;
+            case "flush" -> follows.test(WITH_LOCK) ? UNCHECKABLE : PROCEDURE;
+            case "xa" -> follows.test(STARTS) ? UNCHECKABLE : PROCEDURE;
+            default -> PROCEDURE;
+        };
+    }
+
+    private static StatementKind ofSetting(Predicate<Pattern> follows) {
+        if (follows.test(SETS_AUTO_COMMIT)) {
+            if (follows.test(TURNS_ON)) {
+                return StatementKind.AUTO_COMMIT_ON;
+            }
+            return follows.test(TURNS_OFF) ? StatementKind.AUTO_COMMIT_OFF : UNCHECKABLE;
+        }
+        if (follows.test(SETS_MORE)) {
+            return PROCEDURE;
+        }
+        if (follows.test(COMPUTES)) {
+            return StatementKind.QUERY;
+        }
+        return follows.test(SETS_MODE) ? StatementKind.MODE : SETTING;
+    }
+
+    /** Replaces each ROW_COUNT() with its answer, under the same label. Returns null if a FOUND_ROWS() remains. */
+    static @Nullable String withRowCount(String sql, long rows) {
+        StringBuilder answered = new StringBuilder();
+        int copied = 0;
+        for (Matcher count = COUNT.matcher(readings(sql).get(0)); count.find(); copied = count.end()) {
+            if (!count.group(1).equalsIgnoreCase("row_count")) {
+                return null;
+            }
+            answered.append(sql, copied, count.start()).append("NAME_CONST('" + count.group() + "', " + rows + ")");
+        }
+        return answered.append(sql, copied, sql.length()).toString();
     }
 
     /** The server also commits before DDL and before a new begin. */

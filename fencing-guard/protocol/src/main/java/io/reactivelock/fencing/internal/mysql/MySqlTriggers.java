@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The triggers of an enforced table. A write passes if the fence of its row carries the id in the session variable
- * {@code @fencing_guard_check}, which is new in each transaction. (E17)
+ * The triggers of an enforced table. A write passes if its transaction has entered the resource of the row, or if the
+ * fence of that resource carries the id in the session variable {@code @fencing_guard_check}, which is new in each
+ * transaction. (E17)
  *
  * <p>MySQL cannot replace a trigger. A name therefore contains a hash of the definition, and new triggers are created
  * before old ones are dropped. A replacement with the same definition has a random suffix. Immutable.
@@ -29,9 +30,11 @@ final class MySqlTriggers {
     private static final int MAX_EXPRESSION = 10_000;
     private static final String PREFIX = "fencing_guard_enforce_";
 
-    /** Replies with the table of each of the guard's triggers that the user may see in the session's database. */
-    static final String TABLES = "SELECT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
-            + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'";
+    /** Replies with the tables whose triggers know no entries, as far as the user may see them in this database. */
+    static final String RELEASED =
+            "SELECT DISTINCT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
+                    + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'"
+                    + " AND ACTION_STATEMENT NOT LIKE '%fencing_guard_marks%'";
 
     /** Precedes DDL on triggers. MariaDB's mode ORACLE has another syntax; the modes that it implies stay. */
     static final String MODE = "SET @@session.sql_mode = REPLACE(@@session.sql_mode, 'ORACLE', 'ANSI_QUOTES')";
@@ -175,9 +178,12 @@ final class MySqlTriggers {
                 + columns.stream()
                         .map(column -> ", " + row + "." + quoted(column) + " AS " + quoted(column))
                         .collect(joining())
-                + ") AS " + quoted(table.name()) + "; SELECT COUNT(*) INTO fencing_guard_passed FROM " + fences
+                + ") AS " + quoted(table.name()) + "; SET fencing_guard_passed = COALESCE(FIND_IN_SET("
+                + "CAST(HEX(fencing_guard_resource) AS BINARY), CAST(@fencing_guard_marks AS BINARY)), 0)"
+                + " * SIGN(COALESCE(LENGTH(fencing_guard_resource), 0));"
+                + " IF fencing_guard_passed = 0 THEN SELECT COUNT(*) INTO fencing_guard_passed FROM " + fences
                 + " WHERE resource = fencing_guard_resource AND check_id = @fencing_guard_check"
-                + " AND check_session = CONNECTION_ID(); END IF;"
+                + " AND check_session = CONNECTION_ID(); END IF; END IF;"
                 + " IF fencing_guard_passed = 0 THEN SIGNAL SQLSTATE 'FG005' SET MYSQL_ERRNO = " + MySqlErrors.UNGUARDED
                 + ", MESSAGE_TEXT = 'the table is enforced, and this transaction did not pass the guard for the row';"
                 + " END IF; ";

@@ -8,7 +8,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,13 +34,6 @@ final class MySqlWrite {
     /** The server rejects these words after WHERE, but would run them as a subquery inside the added parentheses. */
     private static final Set<String> QUERY =
             Set.of("SELECT", "WITH", "VALUES", "TABLE", "UNION", "INTERSECT", "EXCEPT", "FOR", "LOCK");
-
-    /** The quoted texts and comments of a statement, for each treatment of backslashes and executable comments. */
-    private static final List<Pattern> READINGS = Stream.of("", "'", "'\"")
-            .flatMap(escaping -> Stream.of("", "(?!M?!)").map(skipped -> reading(escaping, skipped)))
-            .toList();
-
-    private static final Pattern MALFORMED = Pattern.compile("['\"`]|\\\\(?!N)");
 
     /** Short, because drivers and servers read it for each write. The subquery's columns hide those of the user. */
     private static final String IS_CURRENT =
@@ -89,34 +81,14 @@ final class MySqlWrite {
 
     /**
      * Tells whether a text without tokens continues with a statement that is no write, such as COMMIT. Some drivers
-     * send several statements at once. A reading with a stray quote or backslash counts only if all readings have one.
+     * send several statements at once.
      */
     private static boolean mayEndTransaction(String sql) {
-        if (sql.indexOf(';') < 0) {
-            return false;
-        }
-        List<String> all = READINGS.stream()
-                .map(reading -> reading.matcher(sql).replaceAll(" "))
-                .toList();
-        List<String> wellFormed =
-                all.stream().filter(code -> !MALFORMED.matcher(code).find()).toList();
-        return (wellFormed.isEmpty() ? all : wellFormed)
-                .stream()
+        return sql.indexOf(';') >= 0
+                && MySqlStatements.readings(sql).stream()
                         .flatMap(code -> Stream.of(code.split(";", -1)).skip(1))
                         .anyMatch(
                                 next -> !next.isBlank() && !START.matcher(next).lookingAt());
-    }
-
-    /**
-     * @param escaping the quotes in which a backslash escapes
-     * @param skipped the condition for the start of a comment that the server skips
-     */
-    private static Pattern reading(String escaping, String skipped) {
-        String quoted = Stream.of("'", "\"", "`")
-                .map(quote -> (escaping.contains(quote) ? "Q(?:[^Q\\\\]++|\\\\.)*+Q" : "Q[^Q]*+Q").replace("Q", quote))
-                .collect(Collectors.joining("|"));
-        return Pattern.compile(
-                quoted + "|/\\*" + skipped + ".*?(?:\\*/|\\z)|(?:#|--(?![^\\x00- ]))[^\\n]*+", Pattern.DOTALL);
     }
 
     String sql() {

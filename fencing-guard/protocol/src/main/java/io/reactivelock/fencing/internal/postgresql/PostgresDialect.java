@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Dialect;
 import io.reactivelock.fencing.internal.Fences;
@@ -13,8 +14,8 @@ import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.SqlSession;
-import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.StatementText;
+import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -23,6 +24,8 @@ import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.StandbyWarning;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -35,11 +38,23 @@ public final class PostgresDialect implements Dialect {
     private static final String IS_NEW_TRANSACTION =
             "pg_catalog.now() OPERATOR(pg_catalog.=) pg_catalog.statement_timestamp()";
 
+    private static final String LOCATE = "SELECT relnamespace::pg_catalog.regnamespace::pg_catalog.text"
+            + " FROM pg_catalog.pg_class WHERE oid OPERATOR(pg_catalog.=)"
+            + " pg_catalog.to_regclass('fencing_guard')::pg_catalog.oid";
+
+    /** The warning with which the fence's trigger reports a session that it has ended. */
+    private static final String ENDED = "01FG0";
+
+    private static final Pattern ENDED_SESSION =
+            Pattern.compile("ended session (\\d+), whose transaction outlasted its lease of \"(.*)\"", Pattern.DOTALL);
+
+    private final GuardObservation observation;
     private final SqlPool<?> pool;
     private final FenceErrors errors;
     private final String begin;
 
     public PostgresDialect(SqlPool<?> pool, FencingGuardOptions options) {
+        this.observation = GuardObservation.of(options);
         this.pool = pool;
         this.errors = new FenceErrors(pool::state);
         this.begin = OwnTransaction.begin(options);
@@ -173,8 +188,44 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public StatementKind kindOf(String sql) {
-        return PostgresStatements.kindOf(sql);
+    public UserStatement read(UserStatement earlier, String sql) {
+        return PostgresStatements.read(earlier, sql);
+    }
+
+    /** The server has no function for the counts of an earlier statement, so no statement asks for them. */
+    @Override
+    public String withRowCount(String sql, long rows) {
+        return sql;
+    }
+
+    @Override
+    public Mono<String> locate(Link<?> link) {
+        return link.send(LOCATE).filter(reply -> !reply.rows().isEmpty()).map(Reply::text);
+    }
+
+    @Override
+    public String qualified(String sql, String schema) {
+        return StatementText.qualified(sql, PostgresStatements.code(sql, false), schema);
+    }
+
+    @Override
+    public boolean lacksGuard(Throwable error) {
+        String state = pool.state(error);
+        return ("42P01".equals(state) || "42883".equals(state))
+                && String.valueOf(error.getMessage()).contains("fencing_guard");
+    }
+
+    /** Any statement that changes a fence can have ended a session, so the server reports each one in a warning. */
+    @Override
+    public void heard(Reply reply) {
+        for (Reply.Notice notice : reply.notices()) {
+            if (ENDED.equals(notice.state())) {
+                Matcher ended = ENDED_SESSION.matcher(notice.message());
+                if (ended.find()) {
+                    observation.sessionEnded(ended.group(2), Long.parseLong(ended.group(1)));
+                }
+            }
+        }
     }
 
     @Override

@@ -2,13 +2,14 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.CommitCheck;
+import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.postgresql.BulkAdvance;
@@ -21,6 +22,7 @@ import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -31,6 +33,9 @@ import reactor.core.publisher.Mono;
 
 /** The guard that sends the calls of {@link PostgresFence}. */
 final class PostgresFences implements Fences {
+    /** Begins a transaction of the guard, whatever defaults an application has given its session. */
+    static final String OWN_BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; ";
+
     private final CallRunner<?> runner;
     private final PostgresDialect dialect;
     private final FenceErrors errors;
@@ -132,24 +137,19 @@ final class PostgresFences implements Fences {
 
     @Override
     public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
-        return check(callers, fence.check(resource, token), List.of(token), Sql::of);
+        return check(callers, fence.check(resource, token), List.of(token));
     }
 
     @Override
     public Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens) {
-        return check(callers, tokens, Sql::of);
-    }
-
-    Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens, Function<FenceCall, Sql> form) {
-        return check(callers, fence.check(tokens), List.copyOf(tokens.values()), form);
+        return check(callers, fence.check(tokens), List.copyOf(tokens.values()));
     }
 
     /** If the driver does not know the state, a statement goes ahead that fails outside a transaction. */
-    private Mono<Void> check(
-            Link<?> callers, FenceCall call, List<FencingToken> tokens, Function<FenceCall, Sql> form) {
+    private Mono<Void> check(Link<?> callers, FenceCall call, List<FencingToken> tokens) {
         return Mono.deferContextual(context -> {
                     KeepAlive holder = KeepAlive.of(leases, context, tokens, runner.options());
-                    Mono<Reply> check = ofFence(call, callers.send(form.apply(holder.limited(call))));
+                    Mono<Reply> check = ofFence(call, callers.send(holder.limited(call)));
                     Mono<Reply> inTransaction = switch (callers.session().state()) {
                         case OPEN -> check;
                         case UNKNOWN -> Link.pipeline(callers.send(PostgresFence.stillOpen()), check);
@@ -204,8 +204,8 @@ final class PostgresFences implements Fences {
     }
 
     @Override
-    public CommitCheck commitCheck(Link<?> callers, String what) {
-        return new PostgresCommitCheck(callers, this, dialect, what);
+    public Entries entries(Link<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionNotes notes) {
+        return new PostgresEntries(callers, this, dialect, what, tokens);
     }
 
     @Override
@@ -246,13 +246,14 @@ final class PostgresFences implements Fences {
         return runner.ask(call.what(), link -> link.row(call).map(Reply::text));
     }
 
-    FenceCall checkCommit(CommitCheck.Claim claim) {
-        return fence.checkCommit(claim.resource(), claim.token(), claim.holder() != null);
+    /** Returns the resource, the token and the holder as the guard's routines take them. */
+    List<Object> parameters(String resource, FencingToken token) {
+        return fence.confirm(resource, token).parameters();
     }
 
     /** Returns a whole transaction that advances the fences, as a text that other statements can follow at once. */
     String advanceAsText(Map<String, FencingToken> tokens) {
-        StringBuilder text = new StringBuilder("BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; ");
+        StringBuilder text = new StringBuilder(OWN_BEGIN);
         tokens.forEach((resource, token) ->
                 text.append(PostgresText.of(fence.advance(resource, token))).append("; "));
         return text + "COMMIT";

@@ -2,26 +2,125 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.StatementText;
+import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.postgresql.internal.Lexemes;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Pattern;
 
-/** The effect of an application's statement on PostgreSQL, as far as its text shows it. */
+/** The effects of an application's text on PostgreSQL, as far as that text shows them. */
 final class PostgresStatements {
 
     private static final int FLAGS = Pattern.CASE_INSENSITIVE | Pattern.DOTALL;
 
-    private static final Pattern COMMIT = Pattern.compile("\\bcommit\\b|;\\s*+end\\b", FLAGS);
     private static final Pattern NOT_IN_TRANSACTION = Pattern.compile(
-            "\\s*+(?:vacuum|cluster|reindex|(?:create|drop|alter)\\s++(?:database|tablespace|subscription|system)"
-                    + "|(?:create|drop|alter)\\b[^;]*?\\bconcurrently)\\b",
+            "\\s*+(?:vacuum|cluster|reindex|(?:commit|rollback)\\s++prepared"
+                    + "|(?:create|drop|alter)\\s++(?:database|tablespace|subscription|system)"
+                    + "|(?:create|drop)\\s++(?:unique\\s++)?index\\s++concurrently"
+                    + "|alter\\s++table\\s.*\\sdetach\\s++partition\\s.*\\sconcurrently)\\b",
             FLAGS);
+
+    private static final Pattern TRANSACTION = Pattern.compile("\\s++(?:(?:local|session)\\s++)?transaction", FLAGS);
+    private static final Pattern SCHEMA =
+            Pattern.compile("\\s++(?:(?:local|session)\\s++)?(?:search_path|schema|q)\\b", FLAGS);
+    private static final Pattern CHAIN = Pattern.compile("\\band\\s++chain\\b", FLAGS);
+    private static final Pattern ANALYZE = Pattern.compile("\\banaly[sz]e\\b", FLAGS);
+
+    /** The body of such a routine has semicolons outside any quotes, and its END commits nothing. */
+    private static final Pattern ATOMIC_BODY = Pattern.compile(
+            "\\s++(?:or\\s++replace\\s++)?(?:function|procedure)\\s.*\\bbegin\\s++atomic\\s++(?!end\\b)", FLAGS);
 
     private PostgresStatements() {}
 
-    static StatementKind kindOf(String sql) {
-        if (StatementText.hasSeveralStatements(sql)) {
-            return COMMIT.matcher(sql).find() ? StatementKind.COMMITTING : StatementKind.WRITE;
+    /** A backslash escapes in each literal if the session says so. A text that reads differently then has both effects. */
+    static UserStatement read(UserStatement earlier, String sql) {
+        List<StatementKind> usual = kindsOf(code(sql, false));
+        List<StatementKind> escaping = sql.contains("\\'") ? kindsOf(code(sql, true)) : usual;
+        return escaping.equals(usual) || escaping.size() < usual.size()
+                ? earlier.then(usual)
+                : earlier.then(escaping).then(escaping.size() == usual.size() ? usual : List.of());
+    }
+
+    private static List<StatementKind> kindsOf(String code) {
+        List<StatementKind> kinds = new ArrayList<>();
+        boolean isInBody = false;
+        for (String statement : StatementText.statements(code)) {
+            String verb = StatementText.verb(statement);
+            if (isInBody && verb.equals("end")) {
+                isInBody = false;
+                continue;
+            }
+            isInBody |= verb.equals("create") && StatementText.continuesWith(statement, ATOMIC_BODY);
+            StatementKind kind = kindOf(verb, statement);
+            kinds.add(kind);
+            if ((kind == StatementKind.COMMIT || kind == StatementKind.ROLLBACK)
+                    && CHAIN.matcher(statement).find()) {
+                kinds.add(StatementKind.BEGIN);
+            }
         }
-        return StatementText.kindOf(
-                sql, NOT_IN_TRANSACTION.matcher(sql).lookingAt() ? StatementKind.OUTSIDE : StatementKind.WRITE);
+        return kinds;
+    }
+
+    private static StatementKind kindOf(String verb, String statement) {
+        if (NOT_IN_TRANSACTION.matcher(statement).lookingAt()) {
+            return StatementKind.MAINTENANCE;
+        }
+        boolean isOfTransaction =
+                (verb.equals("set") || verb.equals("prepare")) && StatementText.continuesWith(statement, TRANSACTION);
+        return switch (verb) {
+            case "begin", "start" -> StatementKind.BEGIN;
+            case "commit", "end" -> StatementKind.COMMIT;
+            case "rollback", "abort" ->
+                StatementText.isToSavepoint(statement) ? StatementKind.SETTING : StatementKind.ROLLBACK;
+            case "set" -> {
+                if (isOfTransaction) {
+                    yield StatementKind.MODE;
+                }
+                yield StatementText.continuesWith(statement, SCHEMA) ? StatementKind.SCHEMA : StatementKind.SETTING;
+            }
+            case "prepare" -> isOfTransaction ? StatementKind.COMMIT : StatementKind.READ;
+            case "reset",
+                    "show",
+                    "lock",
+                    "listen",
+                    "unlisten",
+                    "release",
+                    "deallocate",
+                    "discard",
+                    "close",
+                    "checkpoint" -> StatementKind.SETTING;
+            case "savepoint", "fetch", "move" -> StatementKind.READ;
+            case "select", "with", "values", "table", "declare" -> StatementText.ofQuery(statement);
+            case "explain" ->
+                ANALYZE.matcher(statement).find() ? StatementKind.WRITE : StatementText.ofQuery(statement);
+            case "call", "do" -> StatementKind.PROCEDURE;
+            default -> StatementKind.WRITE;
+        };
+    }
+
+    /** Blanks the comments and the quoted texts. An unfinished one lasts to the end, and the server rejects the text. */
+    static String code(String sql, boolean backslashesEscape) {
+        StringBuilder code = new StringBuilder(sql.length());
+        for (int at = 0; at < sql.length(); at = code.length()) {
+            char first = sql.charAt(at);
+            boolean isComment = sql.startsWith("--", at) || sql.startsWith("/*", at);
+            boolean isEscaped = (first == 'e' || first == 'E') && sql.startsWith("'", at + 1);
+            int end;
+            if (isComment) {
+                end = first == '-' ? Lexemes.endOfLine(sql, at) : Lexemes.endOfComment(sql, at);
+            } else if (isEscaped) {
+                end = Lexemes.endOfQuoted(sql, at + 1, true);
+            } else if (first == '\'' || first == '"') {
+                end = Lexemes.endOfQuoted(sql, at, backslashesEscape && first == '\'');
+            } else if (first == '$') {
+                end = Lexemes.endOfDollarQuoted(sql, at);
+            } else {
+                code.append(sql, at, Lexemes.isStartOfWord(first) ? Lexemes.endOfWord(sql, at) : at + 1);
+                continue;
+            }
+            int length = (end < 0 ? sql.length() : end) - at;
+            code.append(isComment || length < 2 ? " ".repeat(length) : StatementText.blankQuoted(length));
+        }
+        return code.toString();
     }
 }

@@ -10,6 +10,9 @@ import java.util.stream.Collectors;
 
 /** A call with literals for its parameters. Only such a text can share a message with other statements. */
 final class PostgresText {
+    /** The parameters of a resource, a token and a holder. Without a cast, another user's overload could match. */
+    static final String LEASE = "$1, $2::pg_catalog.int8, $3";
+
     private static final Pattern PARAMETER = Pattern.compile("\\$(\\d+)");
 
     /** The characters that mean the same in each encoding, to each driver, and under each setting of a session. */

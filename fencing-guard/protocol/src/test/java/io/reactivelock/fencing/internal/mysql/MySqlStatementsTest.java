@@ -3,6 +3,9 @@ package io.reactivelock.fencing.internal.mysql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.StatementText;
+import io.reactivelock.fencing.internal.UserStatement;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -10,31 +13,51 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MySqlStatementsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
-            SELECT count(*) FROM item WHERE sku IN (1, 2)    | READ
-            /* report */ select (1);                         | READ
-            SELECT * FROM item FOR UPDATE                    | QUERY
-            SELECT sell(1)                                   | QUERY
-            SELECT shop.count(1)                             | QUERY
-            WITH gone AS (DELETE FROM item) SELECT 1         | WRITE
-            EXPLAIN ANALYZE UPDATE item SET units = 0        | WRITE
-            insert into item values (1)                      | WRITE
-            SELECT 1; DELETE FROM item                       | COMMITTING
-            DELETE FROM item; COMMIT                         | COMMITTING
-            /*! DELETE FROM item WHERE 1 IN */ (SELECT 1)    | COMMITTING
-            CALL sell(1)                                     | COMMITTING
-            CREATE INDEX CONCURRENTLY ON item (sku)          | COMMITTING
-            COMMIT                                           | CONTROL
-            SET autocommit = 1                               | CONTROL
+            SELECT count(*) FROM item WHERE sku IN (1, 2)        | READ
+            SELECT 'a; COMMIT; update(' # ; DELETE               | READ
+            SELECT * FROM item FOR UPDATE                        | QUERY
+            SELECT `count`(1)                                    | QUERY
+            SET @n = (SELECT * FROM next_number)                 | QUERY
+            insert into item values (1)                          | WRITE
+            DELETE FROM item; COMMIT                             | WRITE COMMIT
+            /*! DELETE FROM item WHERE 1 IN */ (SELECT 1)        | PROCEDURE
+            SELECT '\\'; COMMIT; -- '                            | PROCEDURE
+            CALL sell(1)                                         | PROCEDURE
+            TRUNCATE item                                        | PROCEDURE
+            CREATE PROCEDURE p() BEGIN DO 1; ROLLBACK; END       | PROCEDURE
+            START TRANSACTION READ ONLY                          | BEGIN
+            COMMIT AND CHAIN                                     | COMMIT BEGIN
+            ROLLBACK TO SAVEPOINT a                              | SETTING
+            SET @old_autocommit = @@autocommit                   | SETTING
+            SET @@session.autocommit = ON                        | AUTO_COMMIT_ON
+            SET autocommit = 0                                   | AUTO_COMMIT_OFF
+            SET @a = 1, autocommit = @old                        | UNCHECKABLE
+            /* import */ LOCK TABLES item WRITE                  | UNCHECKABLE
+            /*!40000 LOCK TABLES item WRITE */                   | UNCHECKABLE
+            SET TRANSACTION READ ONLY                            | MODE
+            USE tenant                                           | SCHEMA
             """)
-    void countsAsAWriteUnlessItIsPlainlyARead(String sql, StatementKind kind) {
-        assertThat(MySqlStatements.kindOf(sql)).isEqualTo(kind);
+    void findsTheKindOfEachStatement(String sql, String kinds) {
+        assertThat(MySqlStatements.read(UserStatement.NONE, sql).kinds())
+                .containsExactlyInAnyOrderElementsOf(Stream.of(kinds.split(" ", -1))
+                        .map(StatementKind::valueOf)
+                        .toList());
     }
 
     @Test
     void readsAHugeStatement() {
-        String padding = "/* a */ ".repeat(200_000);
-        assertThat(MySqlStatements.kindOf(padding + "SELECT " + "a".repeat(1_000_000)))
-                .isEqualTo(StatementKind.READ);
+        String huge = "/* a */ ".repeat(200_000) + "SELECT " + "a".repeat(1_000_000);
+
+        assertThat(MySqlStatements.read(UserStatement.NONE, huge).weight()).isEqualTo(StatementKind.READ);
+    }
+
+    @Test
+    void qualifiesTheGuardsNamesAndLeavesAUsersLiteral() {
+        String sql = "UPDATE item SET note = 'FROM fencing_guard' WHERE (SELECT fencing_guard_x(1) FROM fencing_guard)";
+
+        assertThat(StatementText.qualified(sql, MySqlStatements.readings(sql).get(0), "shop"))
+                .isEqualTo("UPDATE item SET note = 'FROM fencing_guard'"
+                        + " WHERE (SELECT shop.fencing_guard_x(1) FROM shop.fencing_guard)");
     }
 
     @ParameterizedTest

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.StatementText;
+import io.reactivelock.fencing.internal.UserStatement;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -11,31 +13,51 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PostgresStatementsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
-            SELECT count(*) FROM item WHERE sku IN (1, 2)    | READ
-            /* report */ select (1);                         | READ
-            SELECT * FROM item FOR UPDATE                    | QUERY
-            SELECT sell(1)                                   | QUERY
-            SELECT shop.count(1)                             | QUERY
-            WITH gone AS (DELETE FROM item) SELECT 1         | WRITE
-            EXPLAIN ANALYZE UPDATE item SET units = 0        | WRITE
-            insert into item values (1)                      | WRITE
-            SELECT 1; DELETE FROM item                       | WRITE
-            DELETE FROM item; COMMIT                         | COMMITTING
-            /*! DELETE FROM item WHERE 1 IN */ (SELECT 1)    | WRITE
-            CALL sell(1)                                     | WRITE
-            CREATE INDEX CONCURRENTLY ON item (sku)          | OUTSIDE
-            COMMIT                                           | CONTROL
-            SET autocommit = 1                               | READ
+            SELECT count(*) FROM item WHERE sku IN (1, 2)        | READ
+            /* report /* nested */ */ select (1);                | READ
+            SELECT 'a; COMMIT; update(', $x$; DELETE $x$         | READ
+            SELECT E'\\'; DELETE FROM item; --'                  | READ
+            SELECT * FROM item FOR UPDATE                        | QUERY
+            SELECT sell(1)                                       | QUERY
+            SELECT shop.count(1)                                 | QUERY
+            SELECT "count"(1)                                    | QUERY
+            WITH gone AS (DELETE FROM item) SELECT 1             | WRITE
+            EXPLAIN ANALYZE EXECUTE sell                         | WRITE
+            SELECT 1; DELETE FROM item                           | READ WRITE
+            DELETE FROM item; /* done */ END                     | WRITE COMMIT
+            SELECT '\\'; COMMIT; --'                             | READ COMMIT
+            SELECT '\\''; COMMIT; --'                            | READ COMMIT
+            CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT 1; END | WRITE
+            CALL sell(1)                                         | PROCEDURE
+            /* nightly */ CREATE INDEX CONCURRENTLY ON item (sku) | MAINTENANCE
+            REFRESH MATERIALIZED VIEW CONCURRENTLY shelf         | WRITE
+            ROLLBACK AND CHAIN                                   | ROLLBACK BEGIN
+            ROLLBACK TO SAVEPOINT a                              | SETTING
+            PREPARE TRANSACTION 'a'                              | COMMIT
+            SET TRANSACTION READ ONLY                            | MODE
+            SET LOCAL search_path = tenant                       | SCHEMA
             """)
-    void countsAsAWriteUnlessItIsPlainlyARead(String sql, StatementKind kind) {
-        assertThat(PostgresStatements.kindOf(sql)).isEqualTo(kind);
+    void findsTheKindOfEachStatement(String sql, String kinds) {
+        assertThat(PostgresStatements.read(UserStatement.NONE, sql).kinds())
+                .containsExactlyInAnyOrderElementsOf(Stream.of(kinds.split(" ", -1))
+                        .map(StatementKind::valueOf)
+                        .toList());
     }
 
     @Test
     void readsAHugeStatement() {
-        String padding = "/* a */ ".repeat(200_000);
-        assertThat(PostgresStatements.kindOf(padding + "SELECT " + "a".repeat(1_000_000)))
-                .isEqualTo(StatementKind.READ);
+        String huge = "/* a */ ".repeat(200_000) + "SELECT " + "a".repeat(1_000_000);
+
+        assertThat(PostgresStatements.read(UserStatement.NONE, huge).weight()).isEqualTo(StatementKind.READ);
+    }
+
+    @Test
+    void qualifiesTheGuardsNamesAndLeavesAUsersLiteral() {
+        String sql = "UPDATE item SET note = 'FROM fencing_guard' WHERE (SELECT fencing_guard_x(1) FROM fencing_guard)";
+
+        assertThat(StatementText.qualified(sql, PostgresStatements.code(sql, false), "shop"))
+                .isEqualTo("UPDATE item SET note = 'FROM fencing_guard'"
+                        + " WHERE (SELECT shop.fencing_guard_x(1) FROM shop.fencing_guard)");
     }
 
     @ParameterizedTest

@@ -3,13 +3,11 @@ package io.reactivelock.fencing.r2dbc.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Wrapped;
-import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.PooledConnections;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Proxy;
-import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.WeakHashMap;
@@ -31,7 +29,8 @@ public final class CheckedConnections {
     private final Function<ContextView, @Nullable Object> scope;
 
     /**
-     * @param scope returns an object that a transaction shares with the transactions inside it
+     * @param scope returns the context of a framework's transaction, if the borrower has one. Such a framework can lose
+     *     a connection, so the guard closes one that stays unused after the end of its lease
      */
     public CheckedConnections(ConnectionFactory factory, Function<ContextView, @Nullable Object> scope) {
         this.leases = leasesOf(factory);
@@ -60,15 +59,15 @@ public final class CheckedConnections {
                             .contextWrite(Lender::exempt) // a factory below a pool must not check the same connection
                             .map(connection -> leased(connection) != null
                                     ? connection
-                                    : LeasedHandle.of(new LeasedConnection(connection, chain, scope.apply(context))));
+                                    : LeasedHandle.of(
+                                            new LeasedConnection(connection, chain, scope.apply(context) != null)));
         });
     }
 
     /** Runs the application's own check on a connection, and lets a leased one note it. */
-    public static Mono<Void> check(
-            Connection connection, Collection<FencingToken> tokens, Function<Connection, Mono<Void>> check) {
+    public static Mono<Void> check(Connection connection, Function<Connection, Mono<Void>> check) {
         LeasedConnection leased = leased(Objects.requireNonNull(connection, "connection"));
-        return leased == null ? check.apply(connection) : leased.ownCheck(tokens, check);
+        return leased == null ? check.apply(connection) : leased.ownCheck(check);
     }
 
     private static @Nullable LeasedConnection leased(Connection connection) {

@@ -83,7 +83,7 @@ final class GatedRequest extends Flux<Object> {
         public void onError(Throwable error) {
             end();
             if (!isWithdrawn) {
-                actual.onError(handle.explain(error));
+                handle.explain(error).subscribe(actual::onError, actual::onError);
             }
         }
 

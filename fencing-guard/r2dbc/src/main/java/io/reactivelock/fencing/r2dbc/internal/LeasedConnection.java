@@ -4,37 +4,47 @@ import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
-import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
- * A connection that an application has borrowed under fenced leases. Each commit checks them, and a write in
- * auto-commit gets a checked transaction. Each end of a transaction revokes its gate; the next gate opens with the
- * reply, and none opens after the close. A begin, an end and a write in auto-commit take turns, and ignore a cancel.
+ * A connection that an application has borrowed under fenced leases. Its requests take turns in the order of their
+ * subscriptions, and each asks the driver in its turn whether a transaction is open.
+ *
+ * <pre>
+ * request                                        keeps its turn until
+ * ---------------------------------------------  ------------------------------------------------------
+ * a statement in a transaction, or a plain read  it has been handed to the driver, so statements pipeline
+ * a write in auto-commit, or a text that begins  its results have ended, and the guard has committed or
+ * or ends a transaction                          has asked the driver what became of the transaction
+ * a begin, a commit, a rollback, the close       the reply, even after a cancel
+ * </pre>
+ *
+ * <p>A statement that is subscribed during a commit or a rollback, or after the close, is refused. It belongs to work
+ * that has been cancelled, and would otherwise commit by itself.
  */
 final class LeasedConnection {
     private static final Logger LOG = Loggers.getLogger(LeasedConnection.class);
@@ -44,27 +54,33 @@ final class LeasedConnection {
 
     private final Connection real;
     private final FencedLeases.Chain<Connection> chain;
-    private final @Nullable Object scope;
-    private final AtomicReference<Mono<Void>> lastTurn = new AtomicReference<>(Mono.empty());
-    private final AtomicInteger autoCommitWrites = new AtomicInteger();
+    private final SessionNotes notes = new SessionNotes();
+    private final TurnQueue turns = new TurnQueue();
+    private final AtomicInteger endings = new AtomicInteger();
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
     private final Disposable.Swap watch = Disposables.swap();
     private final AtomicBoolean wasUsed = new AtomicBoolean(true);
+
+    // Changed only in a turn
     private volatile ApplicationTransaction<Connection> current;
-    private volatile Mono<Void> begun = Mono.empty();
-    private volatile boolean isClosed;
+    private volatile boolean hasBegun;
+    private volatile boolean isReadOnly;
+    private volatile boolean isWatching;
+    private volatile boolean isHiding;
+    private volatile boolean staysManual;
     private volatile boolean isBroken;
 
-    LeasedConnection(Connection real, FencedLeases.Chain<Connection> chain, @Nullable Object scope) {
+    /**
+     * @param mayBeAbandoned whether the borrower is a framework that can lose the connection
+     */
+    LeasedConnection(Connection real, FencedLeases.Chain<Connection> chain, boolean mayBeAbandoned) {
         this.real = real;
         this.chain = chain;
-        this.scope = scope;
-        this.current = chain.on(real, scope);
-        if (scope != null) {
+        this.current = chain.on(real, notes);
+        if (mayBeAbandoned) {
             watch.update(Flux.interval(UNUSED)
                     .onBackpressureDrop()
-                    .concatMap(tick -> isAbandoned())
-                    .filter(Boolean::booleanValue)
+                    .filter(tick -> isAbandoned())
                     .next()
                     .subscribe(abandoned -> reclaim()));
         }
@@ -72,19 +88,11 @@ final class LeasedConnection {
 
     /**
      * Spring never closes a connection after a cancel inside REQUIRES_NEW, or a statement in the Context of an ended
-     * transaction, and a lost lease causes both. An open transaction is left to the server's idle limit.
+     * transaction, and a lost lease causes both.
      */
-    private Mono<Boolean> isAbandoned() {
-        boolean isBusy = !gate().isIdle();
-        if (wasUsed.getAndSet(isBusy) || isBusy || !chain.hasEnded()) {
-            return Mono.just(false);
-        }
-        return isAutoCommit()
-                ? Mono.just(true)
-                : current.session()
-                        .isConnected()
-                        .map(isConnected -> !isConnected)
-                        .onErrorReturn(true);
+    private boolean isAbandoned() {
+        boolean isBusy = isWatching || !gate().isIdle();
+        return !wasUsed.getAndSet(isBusy) && !isBusy && chain.hasEnded();
     }
 
     private void reclaim() {
@@ -100,76 +108,178 @@ final class LeasedConnection {
         return current.gate();
     }
 
-    UserStatement statement(@Nullable Object sql) {
-        return chain.guard().statement(String.valueOf(sql));
+    R2dbcSession session() {
+        return (R2dbcSession) current.session();
+    }
+
+    UserStatement read(UserStatement earlier, @Nullable Object sql) {
+        return chain.guard().read(earlier, String.valueOf(sql));
     }
 
     boolean isAutoCommit() {
-        return autoCommitWrites.get() > 0 || PooledConnections.bare(real).isAutoCommit();
+        return isHiding || PooledConnections.bare(real).isAutoCommit();
+    }
+
+    /** A begin that the guard has refused leaves the driver in auto-commit. */
+    private boolean isInTransaction() {
+        return !isAutoCommit() || (hasBegun && gate().failure() != null);
     }
 
     /** Sends a request of a statement, a batch or the connection. */
-    Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement, boolean isSeries) {
-        return Flux.defer(() -> {
-            ApplicationTransaction<Connection> transaction = current;
+    Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement) {
+        return send(owner, request, statement, () -> {
+            Boolean autoCommit = statement.autoCommit();
+            return autoCommit == null ? Mono.empty() : switchAutoCommit(autoCommit);
+        });
+    }
+
+    /** Each driver begins a transaction for a savepoint. r2dbc-mariadb decides that when it builds the request. */
+    Flux<Object> createSavepoint(String name) {
+        Publisher<Void> request = Mono.defer(() -> Mono.from(real.createSavepoint(name)));
+        return send(
+                real,
+                request,
+                UserStatement.JOINING,
+                () -> hasBegun && isInTransaction() ? Mono.empty() : beginNow(null));
+    }
+
+    private Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement, Supplier<Mono<Void>> first) {
+        Mono<Flux<Object>> routed = Mono.create(sink -> {
+            AtomicBoolean isWithdrawn = new AtomicBoolean();
+            sink.onCancel(() -> isWithdrawn.set(true));
+            turns.take(pass -> {
+                AtomicBoolean keepsTurn = new AtomicBoolean();
+                WatchedRequest.Steps steps = body -> watched(statement, body)
+                        .doFirst(() -> keepsTurn.set(true))
+                        .doOnTerminate(pass);
+                Mono.defer(() -> isWithdrawn.get()
+                                ? Mono.empty()
+                                : usable().then(Mono.defer(first))
+                                        .then(Mono.defer(() -> route(owner, request, statement, steps))))
+                        .onErrorResume(error -> Mono.just(Flux.error(error)))
+                        .onErrorStop()
+                        .subscribe(
+                                sink::success,
+                                null,
+                                () -> {
+                                    if (!keepsTurn.get()) {
+                                        pass.run();
+                                    }
+                                },
+                                Context.of(sink.contextView()));
+            });
+        });
+        return unlessEnding(routed).flatMapMany(Function.identity());
+    }
+
+    private <T> Mono<T> unlessEnding(Mono<T> request) {
+        return Mono.defer(() -> {
             wasUsed.set(true);
-            Flux<Object> gated = R2dbcHandle.gated(owner, request, transaction, isSeries);
-            return begun.thenMany(Flux.defer(() -> {
-                Throwable failure = transaction.gate().failure();
-                if (failure != null || transaction.gate().isRevoked()) {
-                    return failure == null ? gated : Flux.error(failure);
-                }
-                if (!isAutoCommit()) {
-                    return admitted(transaction, transaction.before(statement)).thenMany(gated);
-                }
-                return switch (statement.kind()) {
-                    case READ, CONTROL -> gated;
-                    case OUTSIDE -> admitted(transaction, transaction.compare()).thenMany(gated);
-                    default ->
-                        owner instanceof Statement || owner instanceof Batch
-                                ? AutoCommitWrite.results(this, owner, request, statement, isSeries)
-                                : AutoCommitWrite.values(this, owner, request, statement);
-                };
-            }));
+            return endings.get() > 0 ? Mono.error(gate().late()) : request;
         });
     }
 
-    Mono<Void> ownCheck(Collection<FencingToken> tokens, Function<Connection, Mono<Void>> check) {
+    private Mono<Void> usable() {
+        return isBroken
+                ? current.unlessDoomed()
+                        .then(Mono.error(() -> FenceErrors.closedBeforeCommit("statement under a lock")))
+                : current.locate();
+    }
+
+    /** Takes the guard's steps before a statement, and emits its request. */
+    private Mono<Flux<Object>> route(
+            Object owner, Publisher<?> request, UserStatement statement, WatchedRequest.Steps steps) {
+        ApplicationTransaction<Connection> transaction = current;
+        boolean isAlone = !isInTransaction();
+        transaction.requireCheckable(statement, isAlone);
+        if (transaction.watches(statement, isAlone)) {
+            return Mono.just(
+                    owner instanceof Statement || owner instanceof Batch
+                            ? WatchedRequest.results(this, steps, owner, request, statement)
+                            : WatchedRequest.values(this, steps, owner, request, statement));
+        }
+        return (isAlone
+                        ? transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty())
+                        : transaction.before(statement, isReadOnly))
+                .doOnSuccess(prepared -> notes.sending(statement))
+                .thenReturn(R2dbcHandle.gated(
+                        owner, request, transaction.gate(), session(), statement.has(StatementKind.SERIES)));
+    }
+
+    /** Runs a statement between the guard's steps. In auto-commit, it gets a transaction of its own. */
+    private Mono<Void> watched(UserStatement statement, Function<Gate, Mono<Void>> body) {
+        boolean isAlone = !isInTransaction();
+        ApplicationTransaction<Connection> transaction = isAlone ? chain.on(real, notes) : current;
+        Gate gate = transaction.newGate(statement);
+        isWatching = true;
+        isHiding = isAlone;
+        Mono<Void> before = isAlone
+                ? transaction
+                        .locate()
+                        .then(Mono.defer(() -> transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty())))
+                        .onErrorResume(e -> transaction
+                                .rollBack(Mono.empty())
+                                .onErrorComplete()
+                                .then(Mono.error(e)))
+                : transaction
+                        .before(statement, isReadOnly)
+                        .then(statement.ends() ? Mono.defer(transaction::renewGate) : Mono.empty());
+        Mono<Void> after = gate.close()
+                .then(Mono.defer(() -> transaction.after(statement, gate.hasFailedRequest())))
+                .onErrorResume(e -> follow(transaction, false).then(Mono.error(e)))
+                .flatMap(staysOpen -> follow(transaction, staysOpen));
+        return before.then(Mono.defer(() -> {
+                    notes.sending(statement);
+                    return body.apply(gate)
+                            .onErrorResume(e -> after.onErrorComplete().then(Mono.error(e)))
+                            .then(after);
+                }))
+                .doOnTerminate(() -> {
+                    isBroken |= transaction.isUnusable();
+                    isHiding = false;
+                    isWatching = false;
+                });
+    }
+
+    /** Adopts a transaction that a text has begun, or forgets one that a text has ended. */
+    private Mono<Void> follow(ApplicationTransaction<Connection> transaction, boolean staysOpen) {
+        if (transaction == current) {
+            return staysOpen ? Mono.empty() : openNext();
+        }
+        if (staysOpen) {
+            gate().close().subscribe();
+            current = transaction;
+            hasBegun = true;
+        }
+        return Mono.empty();
+    }
+
+    /** Reads a result after its turn. r2dbc-postgresql sends a bound statement only then, so it needs a new turn. */
+    Flux<Object> readLate(Object result, Publisher<?> request, UserStatement statement) {
+        return session().pool().isMySql() || statement.boundary() != null
+                ? Flux.from(request)
+                : send(result, request, statement);
+    }
+
+    Mono<Void> ownCheck(Function<Connection, Mono<Void>> check) {
         Mono<Void> onReal = check.apply(real);
-        return Mono.defer(() -> {
-            ApplicationTransaction<Connection> transaction = current;
-            return begun.then(Mono.defer(() -> {
-                Throwable failure = transaction.gate().failure();
-                return failure == null
-                        ? admitted(transaction, transaction.ownCheck(tokens, onReal))
-                        : Mono.error(failure);
-            }));
-        });
-    }
-
-    /** Runs the guard's own statements to their end, as one request at the gate. */
-    private static Mono<Void> admitted(ApplicationTransaction<Connection> transaction, Mono<Void> statements) {
-        return Mono.defer(() -> {
-            Gate.Request request = transaction.gate().admit(null);
-            return statements.doOnTerminate(request::end).cache();
-        });
+        return unlessEnding(turns.run(() -> usable().then(Mono.defer(() -> isInTransaction()
+                ? current.before(UserStatement.JOINING, isReadOnly).then(current.ownCheck(onReal))
+                : onReal))));
     }
 
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
+        return unlessEnding(turns.run(() -> usable().then(Mono.defer(() -> beginNow(definition)))));
+    }
+
+    private Mono<Void> beginNow(@Nullable TransactionDefinition definition) {
+        boolean asksReadOnly =
+                definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
+        isReadOnly = isInTransaction() ? isReadOnly : asksReadOnly;
+        hasBegun = true;
         Mono<Void> ofDriver = Mono.defer(
                 () -> Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition)));
-        boolean isReadOnly =
-                definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
-        return Mono.defer(() -> {
-            ApplicationTransaction<Connection> transaction = current;
-            Mono<Void> begin = admittedInTurn(
-                    transaction,
-                    () -> isReadOnly || transaction.hasBegun()
-                            ? ofDriver
-                            : transaction.begin(ofDriver, isPlain(definition)));
-            begun = begin.onErrorComplete();
-            return begin;
-        });
+        return current.begin(ofDriver, !asksReadOnly && isPlain(definition), isReadOnly);
     }
 
     /** A driver's own type of definition can have further attributes. */
@@ -183,59 +293,64 @@ final class LeasedConnection {
     }
 
     Mono<Void> commit() {
-        return end(transaction -> transaction.commit(commitOfDriver(), rollbackOfDriver()));
+        return end(this::commitNow);
+    }
+
+    private Mono<Void> commitNow() {
+        if (isBroken) {
+            return usable();
+        }
+        return endNow(
+                hasBegun || isInTransaction()
+                        ? current.locate().then(current.commit(commitOfDriver(), rollbackOfDriver()))
+                        : gate().close().then(commitOfDriver()));
     }
 
     Mono<Void> rollBack() {
-        return end(transaction -> transaction.rollBack(rollbackOfDriver()));
+        return end(() -> isBroken ? Mono.empty() : endNow(current.rollBack(rollbackOfDriver())));
     }
 
-    /** Turning auto-commit on commits the open transaction. */
-    Mono<Void> setAutoCommit(boolean value) {
-        return Mono.defer(() -> value && !isAutoCommit() ? commit() : Mono.empty())
-                .then(Mono.defer(() -> admittedInTurn(current, () -> Mono.from(real.setAutoCommit(value)))));
-    }
-
-    private Mono<Void> end(Function<ApplicationTransaction<Connection>, Mono<Void>> step) {
+    private Mono<Void> end(Supplier<Mono<Void>> step) {
         return Mono.defer(() -> {
-            ApplicationTransaction<Connection> ending = current;
-            if (isClosed) {
-                return Mono.error(ending.gate().late());
+            wasUsed.set(true);
+            if (watch.isDisposed()) {
+                return Mono.error(gate().late());
             }
-            ending.quiet().subscribe();
-            return inTurn(
-                    () -> ending != current ? Mono.empty() : step.apply(ending).doOnTerminate(() -> openNext(ending)));
+            endings.incrementAndGet();
+            return turns.run(() -> Mono.defer(step).doOnTerminate(endings::decrementAndGet));
         });
     }
 
-    private synchronized void openNext(ApplicationTransaction<Connection> ended) {
-        if (ended.isUnusable()) {
-            isBroken = true;
-        } else if (!isClosed) {
-            current = chain.on(real, scope);
+    private Mono<Void> endNow(Mono<Void> end) {
+        return end.onErrorResume(e -> openNext().then(Mono.error(e))).then(Mono.defer(this::openNext));
+    }
+
+    /** An unusable transaction stays, so that later statements get the error that has doomed it. */
+    private Mono<Void> openNext() {
+        boolean turnsManual = staysManual;
+        hasBegun = false;
+        isReadOnly = false;
+        staysManual = false;
+        isBroken |= current.isUnusable();
+        if (isBroken) {
+            return Mono.empty();
         }
+        current = chain.on(real, notes);
+        return turnsManual ? Mono.from(real.setAutoCommit(false)) : Mono.empty();
+    }
+
+    Mono<Void> setAutoCommit(boolean value) {
+        return unlessEnding(turns.run(() -> switchAutoCommit(value)));
     }
 
     /**
-     * Runs the body of a write in auto-commit in a checked transaction of its own.
-     *
-     * @param body completes when it has subscribed to its last request
+     * Turning auto-commit on commits the open transaction. On MySQL, the guard turns it on again at the end of a begun
+     * transaction, unless the application has turned it off meanwhile.
      */
-    Mono<Void> inOwnTransaction(
-            UserStatement statement, Function<ApplicationTransaction<Connection>, Mono<Void>> body) {
-        return admittedInTurn(current, () -> {
-            ApplicationTransaction<Connection> own = chain.on(real, scope);
-            autoCommitWrites.incrementAndGet();
-            return own.begin(Mono.defer(() -> Mono.from(real.beginTransaction())), true)
-                    .then(Mono.defer(() -> own.before(statement).then(body.apply(own))))
-                    .doOnError(own.gate()::doom)
-                    .onErrorComplete()
-                    .then(own.commit(commitOfDriver(), rollbackOfDriver()))
-                    .doOnTerminate(() -> {
-                        isBroken |= own.isUnusable();
-                        autoCommitWrites.decrementAndGet();
-                    });
-        });
+    private Mono<Void> switchAutoCommit(boolean value) {
+        staysManual = !value && hasBegun && session().pool().isMySql();
+        return (value && isInTransaction() ? commitNow() : Mono.<Void>empty())
+                .then(Mono.defer(() -> Mono.from(real.setAutoCommit(value))));
     }
 
     Mono<Void> close() {
@@ -244,44 +359,16 @@ final class LeasedConnection {
 
     /** Rolls back an open transaction, which a pool would pass on after a cancelled begin. */
     private Mono<Void> closeOnce() {
-        ApplicationTransaction<Connection> last;
-        synchronized (this) {
-            isClosed = true;
-            last = current;
-        }
+        endings.incrementAndGet();
         watch.dispose();
         ReplyTimeouts timeouts = chain.timeouts();
-        last.quiet().subscribe();
-        Mono<Void> cleaned = inTurn(() ->
-                isBroken || (isAutoCommit() && !last.hasBegun()) ? last.quiet() : last.rollBack(rollbackOfDriver()));
+        Mono<Void> cleaned = turns.run(() ->
+                !isBroken && (hasBegun || isInTransaction()) ? current.rollBack(rollbackOfDriver()) : gate().close());
         return timeouts.limit(cleaned)
-                .then(Mono.fromSupplier(() -> isBroken))
+                .then(Mono.fromSupplier(() -> isBroken || current.isUnusable()))
                 .onErrorReturn(true)
                 .flatMap(isUnusable -> Mono.create(sink -> PooledConnections.giveBack(
                         real, isUnusable, timeouts, Context.of(sink.contextView()), sink::success)));
-    }
-
-    /** Starts the step after the earlier ones, and runs it to its end. */
-    private Mono<Void> inTurn(Supplier<Mono<Void>> step) {
-        return takingTurn(earlier -> earlier.then(Mono.defer(step)));
-    }
-
-    /** Takes the turn before the admission. An end waits for all admitted steps, so none may queue behind it. */
-    private Mono<Void> admittedInTurn(ApplicationTransaction<Connection> transaction, Supplier<Mono<Void>> step) {
-        return takingTurn(earlier -> admitted(transaction, earlier.then(Mono.defer(step))));
-    }
-
-    private Mono<Void> takingTurn(UnaryOperator<Mono<Void>> afterEarlier) {
-        return Mono.defer(() -> {
-                    wasUsed.set(true);
-                    Sinks.Empty<Void> turn = Sinks.empty();
-                    Mono<Void> earlier = lastTurn.getAndSet(turn.asMono());
-                    // a refused step ends before the earlier ones
-                    return afterEarlier
-                            .apply(earlier)
-                            .doOnTerminate(() -> earlier.subscribe(null, null, turn::tryEmitEmpty));
-                })
-                .cache();
     }
 
     private Mono<Void> commitOfDriver() {

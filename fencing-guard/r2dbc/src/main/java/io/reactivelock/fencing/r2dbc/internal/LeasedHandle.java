@@ -15,7 +15,6 @@ import org.reactivestreams.Publisher;
 final class LeasedHandle extends Handle {
     private final LeasedConnection connection;
     private volatile UserStatement statement;
-    private volatile boolean isSeries;
 
     private LeasedHandle(Object target, LeasedConnection connection, UserStatement statement) {
         super(target, connection.gate());
@@ -37,9 +36,11 @@ final class LeasedHandle extends Handle {
         String name = method.getName();
         if (!(target instanceof Connection real)) {
             if (name.equals("add") && target instanceof Batch) {
-                statement = statement.and(connection.statement(arguments[0]));
+                statement = connection.read(statement, arguments[0]);
             }
-            isSeries |= name.equals("add") && target instanceof Statement;
+            if (name.equals("add") && target instanceof Statement) {
+                statement = statement.then(StatementKind.SERIES);
+            }
             return lent(method.invoke(target, arguments), statement);
         }
         return switch (name) {
@@ -49,6 +50,10 @@ final class LeasedHandle extends Handle {
             case "rollbackTransaction" -> connection.rollBack();
             case "setAutoCommit" -> connection.setAutoCommit(Boolean.TRUE.equals(arguments[0]));
             case "isAutoCommit" -> connection.isAutoCommit();
+            case "createSavepoint" -> {
+                Publisher<?> validated = (Publisher<?>) method.invoke(target, arguments);
+                yield R2dbcHandle.like(validated, connection.createSavepoint(String.valueOf(arguments[0])));
+            }
             case "close" -> connection.close();
             case "getNotifications", "cancelRequest", "validate" -> method.invoke(target, arguments);
             default -> {
@@ -56,8 +61,9 @@ final class LeasedHandle extends Handle {
                 Object lent = lent(
                         value,
                         switch (name) {
-                            case "createStatement" -> connection.statement(arguments[0]);
-                            case "copyIn" -> new UserStatement(StatementKind.WRITE, String.valueOf(arguments[0]));
+                            case "createStatement" -> connection.read(UserStatement.NONE, arguments[0]);
+                            case "copyIn" -> UserStatement.WRITING;
+                            case "setTransactionIsolationLevel" -> UserStatement.NONE.then(StatementKind.MODE);
                             default -> UserStatement.NONE;
                         });
                 yield R2dbcHandle.fits(lent, method, arguments) ? lent : value;
@@ -67,7 +73,7 @@ final class LeasedHandle extends Handle {
 
     private @Nullable Object lent(@Nullable Object value, UserStatement of) {
         if (value instanceof Publisher<?> request) {
-            return R2dbcHandle.like(request, connection.send(target, request, of, isSeries));
+            return R2dbcHandle.like(request, connection.send(target, request, of));
         }
         return value == null || value == target
                 ? value

@@ -5,7 +5,6 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.Wrapped;
-import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.Handle;
 import io.reactivelock.fencing.internal.Sql;
@@ -82,9 +81,8 @@ final class R2dbcHandle extends Handle {
     }
 
     /** Returns a request of a driver's object that passes the gate of an application's transaction. */
-    static Flux<Object> gated(
-            Object owner, Publisher<?> request, ApplicationTransaction<?> transaction, boolean isSeries) {
-        R2dbcHandle handle = new R2dbcHandle(owner, transaction.gate(), transaction.session(), null);
+    static Flux<Object> gated(Object owner, Publisher<?> request, Gate gate, SqlSession<?> session, boolean isSeries) {
+        R2dbcHandle handle = new R2dbcHandle(owner, gate, session, null);
         handle.isSeries = isSeries;
         return new GatedRequest(request, handle);
     }
@@ -107,7 +105,7 @@ final class R2dbcHandle extends Handle {
                 || type.isInstance(proxy);
     }
 
-    Throwable explain(Throwable error) {
+    Mono<Throwable> explain(Throwable error) {
         return gate.failed(error);
     }
 

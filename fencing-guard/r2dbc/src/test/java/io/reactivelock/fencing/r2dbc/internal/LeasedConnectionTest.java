@@ -8,6 +8,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -53,9 +54,9 @@ class LeasedConnectionTest {
         CompletableFuture<CompletableFuture<Void>> end = new CompletableFuture<>();
 
         CompletableFuture<Void> write = onLeased(connection -> connection
-                        .inOwnTransaction(connection.statement("DELETE FROM log WHERE false"), own -> Mono.empty())
-                        .doOnSubscribe(starting ->
-                                end.complete(ending.apply(connection).toFuture())))
+                        .send(connection.real(), Mono.empty(), UserStatement.WRITING)
+                        .doFirst(() -> end.complete(ending.apply(connection).toFuture()))
+                        .then())
                 .toFuture();
 
         assertThat(end.thenCompose(Function.identity())).succeedsWithin(PATIENCE);

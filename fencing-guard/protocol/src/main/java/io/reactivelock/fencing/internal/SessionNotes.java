@@ -1,0 +1,51 @@
+package io.reactivelock.fencing.internal;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The facts about one borrowed connection that outlast a transaction. None of them decides whether a commit passes. The
+ * connection's wrapper lets its statements take turns, so only one thread changes them at a time.
+ */
+public final class SessionNotes {
+    private volatile @Nullable String schema;
+    private volatile boolean mayHaveLeftSchema;
+    private volatile boolean hasPendingMode;
+    private volatile boolean hasLostCounts;
+
+    /** Notes a statement that the application is about to send. */
+    public void sending(UserStatement statement) {
+        mayHaveLeftSchema |= statement.has(StatementKind.SCHEMA);
+        hasPendingMode |= statement.has(StatementKind.MODE);
+        hasLostCounts = false;
+    }
+
+    /** Tells once whether the application may have chosen a mode for its next transaction. */
+    public boolean takePendingMode() {
+        boolean was = hasPendingMode;
+        hasPendingMode = false;
+        return was;
+    }
+
+    /** Notes that a commit of the guard has replaced the row counts of the application's last statement. */
+    public void loseCounts() {
+        hasLostCounts = true;
+    }
+
+    public boolean hasLostCounts() {
+        return hasLostCounts;
+    }
+
+    boolean mayHaveLeftSchema() {
+        return mayHaveLeftSchema;
+    }
+
+    /** Returns the quoted schema of the guard, or null if this borrower has not asked yet. */
+    @Nullable
+    String schema() {
+        return schema;
+    }
+
+    void foundSchema(String found) {
+        schema = found;
+    }
+}

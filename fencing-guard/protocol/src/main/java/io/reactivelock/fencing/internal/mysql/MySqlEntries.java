@@ -1,0 +1,331 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Entries;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * The entries on MySQL and MariaDB. An entry only shows the session to the next holder and to enforced tables. The check
+ * is a step of its own, which precedes each commit and each statement that may commit.
+ *
+ * <p>DDL or a deadlock ends a transaction there, but the session accepts further statements. Auto-commit is therefore
+ * off from the entry to the end, so that these statements wait for a check too.
+ */
+final class MySqlEntries implements Entries {
+
+    private static final String OWN_CHECK = "SAVEPOINT reactive_lock_checked";
+    private static final Pattern PLACE = Pattern.compile("lease (\\d+): the token is stale");
+
+    private final Link<?> link;
+    private final MySqlFences fences;
+    private final MySqlErrors errors;
+    private final String what;
+    private final SortedMap<String, FencingToken> tokens;
+    private final SessionNotes notes;
+
+    /** Whether the session may have named locks or variables of the guard. */
+    private volatile boolean needsLeave;
+
+    private volatile boolean hasEntered;
+
+    /** Whether the session returns to auto-commit at the end of the transaction. */
+    private volatile boolean resumes;
+
+    /** Whether the application believes that no transaction is open. */
+    private volatile boolean isHidden;
+
+    /** Whether the driver has begun the transaction with settings, which only its own commit or rollback undoes. */
+    private volatile boolean needsDriver;
+
+    private volatile boolean hasBegun;
+    private volatile boolean hasPassedRow;
+    private volatile boolean hasOwnCheck;
+
+    MySqlEntries(
+            Link<?> link,
+            MySqlFences fences,
+            MySqlErrors errors,
+            String what,
+            SortedMap<String, FencingToken> tokens,
+            SessionNotes notes) {
+        this.link = link;
+        this.fences = fences;
+        this.errors = errors;
+        this.what = what;
+        this.tokens = tokens;
+        this.notes = notes;
+    }
+
+    @Override
+    public FenceCall highestToken(String resource) {
+        return MySqlFenceSql.highestToken(resource);
+    }
+
+    @Override
+    public Mono<Void> advance(SortedMap<String, FencingToken> due) {
+        return due.isEmpty() ? Mono.empty() : callEnter(due, "advance");
+    }
+
+    @Override
+    public Mono<Void> open(SortedMap<String, FencingToken> due) {
+        return enter(due, "");
+    }
+
+    /** The comparison needs a short transaction of its own, which would use up a mode that the application has set. */
+    private Mono<Void> enter(SortedMap<String, FencingToken> due, String furtherStep) {
+        String steps = (notes.takePendingMode() ? "" : "compare,") + (resumes ? "resume," : "") + furtherStep;
+        return callEnter(due, "enter," + steps)
+                .doFirst(() -> needsLeave = true)
+                .doOnSuccess(entered -> hasEntered = true);
+    }
+
+    /** A lost reply is transient, because the application has written nothing. */
+    private Mono<Void> callEnter(SortedMap<String, FencingToken> due, String steps) {
+        return link.send(fences.sql().enter(tokens, due.keySet(), steps))
+                .doOnNext(fences::reportEnded)
+                .onErrorMap(this::ofCheck)
+                .then();
+    }
+
+    /** The driver would send a BEGIN, which commits, unless the server has reported an open transaction. */
+    @Override
+    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean isReadOnly) {
+        if (hasBegun) {
+            return isPlain ? Mono.empty() : check().then(ofDriver);
+        }
+        hasBegun = true;
+        if (hasEntered) {
+            needsDriver = true;
+            return check().then(ofDriver);
+        }
+        resumes = link.session().state() == SqlSession.State.AUTO_COMMIT;
+        needsDriver = !isPlain || !resumes;
+        if (!needsDriver) {
+            return enter(new TreeMap<>(), "begin");
+        }
+        return isReadOnly ? ofDriver : open(new TreeMap<>()).then(ofDriver);
+    }
+
+    /** A driver with several hosts changes its session between statements, unless it knows of the transaction. */
+    @Override
+    public Mono<Void> beforeAlone(
+            UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
+        isHidden = true;
+        resumes = true;
+        return stopAutoCommit
+                .then(open(due))
+                .then(Mono.defer(() -> statement.mayWrite() ? hold(statement) : Mono.empty()));
+    }
+
+    /** A failed check leaves the session able to write, so the statement waits for each reply. */
+    @Override
+    public Mono<Void> before(UserStatement statement, boolean isReadOnly, UnaryOperator<Mono<Void>> step) {
+        boolean enters = !hasEntered && (statement.needsEntry(isReadOnly) || statement.has(StatementKind.BEGIN));
+        if (!enters
+                && !mayCommit(statement)
+                && !statement.worksAfterEnd()
+                && !fences.releasedTriggers().concern(statement, hasPassedRow)) {
+            return Mono.empty();
+        }
+        return step.apply(
+                (enters ? open(new TreeMap<>()) : Mono.<Void>empty()).then(Mono.defer(() -> hold(statement))));
+    }
+
+    /** A BEGIN commits the open transaction. */
+    @Override
+    public boolean mayCommit(UserStatement statement) {
+        return statement.weight() == StatementKind.PROCEDURE
+                || statement.has(StatementKind.COMMIT)
+                || statement.has(StatementKind.BEGIN);
+    }
+
+    /** Checks ahead of a statement that may commit, or that a released trigger would reject. */
+    private Mono<Void> hold(UserStatement statement) {
+        if (mayCommit(statement) || statement.worksAfterEnd()) {
+            return hold(statement.mayWrite() ? "statement" : "check")
+                    .onErrorMap(this::ofCheck)
+                    .then();
+        }
+        return fences.releasedTriggers().concern(statement, hasPassedRow)
+                ? fences.releasedTriggers()
+                        .exist(link)
+                        .filter(Boolean::booleanValue)
+                        .flatMap(exist -> hold("write"))
+                        .doOnSuccess(passed -> hasPassedRow = true)
+                        .onErrorMap(this::ofCheck)
+                        .then()
+                : Mono.empty();
+    }
+
+    private Mono<Reply> hold(String purpose) {
+        needsLeave = true;
+        return fences.isInCluster(link, what)
+                .flatMap(isInCluster -> link.sendPatiently(fences.sql().hold(tokens, purpose, isInCluster)));
+    }
+
+    @Override
+    public boolean watches(UserStatement statement) {
+        return statement.boundary() != null || (resumes && statement.weight() == StatementKind.PROCEDURE);
+    }
+
+    @Override
+    public Mono<Sequel> after(UserStatement statement, boolean hasFailed) {
+        hasPassedRow = false;
+        if (isHidden && !statement.has(StatementKind.BEGIN)) {
+            // The server has kept what preceded a failure, and auto-commit would have committed that.
+            notes.loseCounts();
+            return Mono.just(Sequel.COMMIT);
+        }
+        if (hasFailed && statement.boundary() != null) {
+            // The text may have stopped anywhere, and the application has no confirmation of any of its writes.
+            return Mono.just(isHidden ? Sequel.LEAVE : Sequel.STAY);
+        }
+        isHidden = false;
+        if (statement.opens()) {
+            hasBegun = true;
+            return Mono.just(Sequel.STAY);
+        }
+        if (statement.ends()) {
+            hasOwnCheck = false;
+            return Mono.just(!statement.hasOpenWork() ? Sequel.LEAVE : resumes ? Sequel.COMMIT : Sequel.STAY);
+        }
+        // If the statement has committed, the bare session is in auto-commit again. An own check fails the next commit.
+        notes.loseCounts();
+        return hasOwnCheck
+                ? Mono.just(Sequel.STAY)
+                : link.send("RELEASE SAVEPOINT fencing_guard_statement")
+                        .thenReturn(Sequel.STAY)
+                        .onErrorReturn(errors::isMissingSavepoint, Sequel.COMMIT);
+    }
+
+    @Override
+    public @Nullable String obstacle(UserStatement statement, boolean isAlone) {
+        boolean switches = statement.has(StatementKind.AUTO_COMMIT_ON) || statement.has(StatementKind.AUTO_COMMIT_OFF);
+        if (statement.has(StatementKind.UNCHECKABLE) || (switches && statement.autoCommit() == null)) {
+            return "the guard could not check a commit after LOCK TABLES, a FLUSH that locks, XA START, or a SET that"
+                    + " computes autocommit; lock rows with SELECT ... FOR UPDATE, set autocommit by itself, or exempt"
+                    + " this work with HeldLock.unfenced or R2dbcFencingGuard::unchecked";
+        }
+        if (isAlone && statement.undoesLooseWork()) {
+            return "the ROLLBACK would also undo the writes before it, which the guard keeps for its check; start the"
+                    + " text with BEGIN, or send these statements one by one";
+        }
+        return statement.asksForCounts() && notes.hasLostCounts()
+                ? "the guard's commit of the previous statement has replaced ROW_COUNT() and FOUND_ROWS(); read the"
+                        + " count from that statement's result, or send both statements in one transaction"
+                : null;
+    }
+
+    /** A released client can have enforced a table since this process asked. */
+    @Override
+    public Throwable explain(Throwable error) {
+        if (errors.isUnguarded(error)) {
+            fences.releasedTriggers().forget();
+        }
+        return error;
+    }
+
+    @Override
+    public boolean hasEntered() {
+        return hasEntered;
+    }
+
+    /** A savepoint exists only in the checked transaction, so the commit can tell that one from a later one. */
+    @Override
+    public Mono<Void> beforeOwnCheck() {
+        return Mono.defer(() -> hasOwnCheck || link.session().state() != SqlSession.State.OPEN
+                ? Mono.empty()
+                : link.sendPatiently(OWN_CHECK)
+                        .doOnSuccess(set -> hasOwnCheck = true)
+                        .then());
+    }
+
+    @Override
+    public Mono<Void> check() {
+        return hold("check").onErrorMap(this::ofCheck).then();
+    }
+
+    /** One procedure checks, commits and leaves, and only its own row confirms the commit. */
+    @Override
+    public Mono<Void> commit(Mono<Void> ofDriver) {
+        Mono<?> isStillChecked = hasOwnCheck
+                ? link.send("RELEASE " + OWN_CHECK).onErrorMap(errors::isMissingSavepoint, this::ended)
+                : Mono.empty();
+        if (needsDriver && hasEntered) {
+            return isStillChecked.then(Mono.defer(this::check)).then(ofDriver).then(Mono.defer(this::leaveAfterCommit));
+        }
+        return isStillChecked
+                .then(Mono.defer(() -> link.withRow(hold("commit"))))
+                .onErrorMap(this::ofCommit)
+                .then(needsDriver ? ofDriver : Mono.empty())
+                .doOnSuccess(committed -> forget());
+    }
+
+    /** A failure does not undo the commit. */
+    private Mono<Void> leaveAfterCommit() {
+        return leave().doOnError(e -> link.markUnusable()).onErrorComplete();
+    }
+
+    /** A driver skips its own rollback if the last reply has reported no transaction, so the procedure rolls back. */
+    @Override
+    public Mono<Void> rollBack(Mono<Void> ofDriver) {
+        return (needsDriver || !needsLeave ? ofDriver : Mono.<Void>empty()).then(Mono.defer(this::leave));
+    }
+
+    private Mono<Void> leave() {
+        return (needsLeave ? link.send("CALL fencing_guard_leave()") : Mono.empty())
+                .doOnSuccess(left -> forget())
+                .then();
+    }
+
+    private void forget() {
+        needsLeave = false;
+        hasEntered = false;
+        resumes = false;
+        isHidden = false;
+        needsDriver = false;
+        hasBegun = false;
+        hasPassedRow = false;
+        hasOwnCheck = false;
+    }
+
+    private Throwable ofCheck(Throwable error) {
+        Matcher place = PLACE.matcher(String.valueOf(error.getMessage()));
+        if (!place.find()) {
+            return errors.ofCaller(what, errors.ofFence(what, error));
+        }
+        Map.Entry<String, FencingToken> lease =
+                List.copyOf(tokens.entrySet()).get(Integer.parseInt(place.group(1)) - 1);
+        return errors.ofFence(what, lease.getKey(), lease.getValue(), error);
+    }
+
+    /** A lost reply and a conflict of the commit itself stay the driver's errors, as on the bare connection. */
+    private Throwable ofCommit(Throwable error) {
+        return errors.endsConnection(error) || errors.isDeadlock(error) ? error : ofCheck(error);
+    }
+
+    private FencingGuardException ended(Throwable cause) {
+        return new FencingGuardException(
+                Kind.PERMANENT,
+                "the fenced transaction ended before its commit, by DDL, a commit or an ignored deadlock, or its first"
+                        + " check was inside NESTED; its uncommitted writes were rolled back",
+                cause);
+    }
+}

@@ -1,0 +1,46 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.UserStatement;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * The guard's knowledge of triggers that an earlier release has created. They know no entries, and accept a write only
+ * after a check that has written the fence's row. A released client restores them whenever it calls {@code enforce}.
+ * The answer only decides on that extra check: without it, such a trigger rejects the write. Thread-safe.
+ */
+final class MySqlReleasedTriggers {
+    private static final Logger LOG = Loggers.getLogger(MySqlReleasedTriggers.class);
+
+    private volatile @Nullable Boolean exist;
+
+    /** Tells whether a statement may need the extra check. */
+    boolean concern(UserStatement statement, boolean hasPassedRow) {
+        return statement.weight() == StatementKind.WRITE && !hasPassedRow && !Boolean.FALSE.equals(exist);
+    }
+
+    /** Asks the database at first, and again after {@link #forget}. */
+    Mono<Boolean> exist(Link<?> link) {
+        return Mono.justOrEmpty(exist)
+                .switchIfEmpty(Mono.defer(() -> link.sendPatiently(MySqlTriggers.RELEASED)
+                        .map(tables -> {
+                            boolean isAny = !tables.rows().isEmpty();
+                            if (isAny) {
+                                LOG.warn(
+                                        "The tables {} have the triggers of an earlier release, so each transaction under a lock waits"
+                                                + " for the holder's other ones. Call enforce for these tables again",
+                                        tables.texts());
+                            }
+                            exist = isAny;
+                            return isAny;
+                        })));
+    }
+
+    void forget() {
+        exist = null;
+    }
+}

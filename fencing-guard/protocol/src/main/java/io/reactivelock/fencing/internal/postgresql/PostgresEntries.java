@@ -1,0 +1,280 @@
+package io.reactivelock.fencing.internal.postgresql;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Entries;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.OperatorCalls;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+/**
+ * The entries on PostgreSQL. An entry is the check: it keeps the token the highest until the transaction ends. The same
+ * call travels in one text with each COMMIT, where it returns at once, or enters a transaction that has not entered yet.
+ *
+ * <pre>
+ * a statement in auto-commit             runs
+ * -------------------------------------  ------------------------------------------------------------------
+ * only begins a transaction, or reads    as it is; the transaction enters at its next statement
+ * may commit, is a batch, or sets a mode as it is, between an entry of the whole session and its end
+ * the same, behind a pooler              in a hidden transaction, where the server refuses a procedure's commit
+ * any other write                        in a hidden transaction, which the driver does not know of
+ * </pre>
+ */
+final class PostgresEntries implements Entries {
+
+    /** The SQLSTATEs of the guard's routines, and those of a missing table or routine. */
+    private static final Pattern OF_GUARD = Pattern.compile("FG...|42P01|42883");
+
+    private static final String ABORTED = "25P02";
+    private static final String CANNOT_COMMIT = "2D000";
+    private static final String POOLER = "behind a pooler, the guard cannot fence the statements that follow a commit"
+            + " inside a procedure or a text; connect to the server directly, commit from the application, or exempt"
+            + " this call with HeldLock.unfenced or R2dbcFencingGuard::unchecked";
+
+    private final Link<?> link;
+    private final PostgresFences fences;
+    private final PostgresDialect dialect;
+    private final String what;
+    private final SortedMap<String, FencingToken> tokens;
+
+    private volatile boolean hasEntered;
+    private volatile boolean hasSessionEntry;
+
+    /** Whether the transaction began in auto-commit, so that the driver may refuse to end it. */
+    private volatile boolean isBegunByText;
+
+    /** Whether the application believes that no transaction is open. */
+    private volatile boolean isHidden;
+
+    PostgresEntries(
+            Link<?> link,
+            PostgresFences fences,
+            PostgresDialect dialect,
+            String what,
+            SortedMap<String, FencingToken> tokens) {
+        this.link = link;
+        this.fences = fences;
+        this.dialect = dialect;
+        this.what = what;
+        this.tokens = tokens;
+    }
+
+    @Override
+    public FenceCall highestToken(String resource) {
+        return OperatorCalls.highestToken(resource);
+    }
+
+    @Override
+    public Mono<Void> advance(SortedMap<String, FencingToken> due) {
+        return due.isEmpty() ? Mono.empty() : own(fences.advanceAsText(due)).then();
+    }
+
+    @Override
+    public Mono<Void> open(SortedMap<String, FencingToken> due) {
+        return own(advancing(due) + "BEGIN; " + entry())
+                .doOnSuccess(entered -> hasEntered = true)
+                .then();
+    }
+
+    /** The entry waits for the first statement, because it takes the snapshot. */
+    @Override
+    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean isReadOnly) {
+        return ofDriver;
+    }
+
+    @Override
+    public Mono<Void> beforeAlone(
+            UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
+        isBegunByText = true;
+        if (!statement.mayWrite()) {
+            return advance(due);
+        }
+        if (!statement.mayChangeTransaction()
+                && !statement.has(StatementKind.MODE)
+                && !statement.has(StatementKind.SERIES)) {
+            return hide(due);
+        }
+        return enterSession(due).flatMap(isDirect -> {
+            if (isDirect) {
+                return Mono.empty();
+            }
+            return statement.worksAfterEnd() ? Mono.error(refusal(POOLER, null)) : hide(new TreeMap<>());
+        });
+    }
+
+    private Mono<Void> hide(SortedMap<String, FencingToken> due) {
+        isHidden = true;
+        return open(due);
+    }
+
+    /** A pooler greets with a process id of its own. It could give the session and its entry to another client. */
+    private Mono<Boolean> enterSession(SortedMap<String, FencingToken> due) {
+        hasSessionEntry = true;
+        String calls = forEach("SELECT fencing_guard_enter_session(" + PostgresText.LEASE + ", ("
+                + (int) link.session().greetedId() + ")::pg_catalog.int4)");
+        return own(advancing(due) + PostgresFences.OWN_BEGIN + calls + "; COMMIT")
+                .map(reply -> hasSessionEntry = Boolean.TRUE.equals(
+                        reply.rows().get(reply.rows().size() - 1).get(0)));
+    }
+
+    /** A failed entry aborts the transaction, so the statement need not wait for its reply. */
+    @Override
+    public Mono<Void> before(UserStatement statement, boolean isReadOnly, UnaryOperator<Mono<Void>> step) {
+        if (statement.has(StatementKind.COMMIT)) {
+            // The commit of an aborted transaction rolls back, unless the text returns to a savepoint first.
+            boolean mayRecover = !hasEntered && statement.mayWrite();
+            return step.apply(check().onErrorComplete(error -> isAborted(error) && !mayRecover));
+        }
+        if (hasEntered || !statement.needsEntry(isReadOnly) || statement.has(StatementKind.MODE)) {
+            return Mono.empty();
+        }
+        hasEntered = true;
+        Mono<Void> entry = step.apply(check().onErrorComplete(error -> {
+            hasEntered = false;
+            return isAborted(error);
+        }));
+        return Mono.create(sink -> {
+            entry.subscribe(null, null, null, Context.of(sink.contextView()));
+            sink.success();
+        });
+    }
+
+    @Override
+    public boolean mayCommit(UserStatement statement) {
+        return hasSessionEntry || statement.has(StatementKind.COMMIT);
+    }
+
+    @Override
+    public boolean watches(UserStatement statement) {
+        return statement.ends();
+    }
+
+    @Override
+    public Mono<Sequel> after(UserStatement statement, boolean hasFailed) {
+        hasEntered &= !statement.ends();
+        isHidden &= !statement.opens();
+        if (link.session().state() != SqlSession.State.OPEN) {
+            return Mono.just(Sequel.LEAVE);
+        }
+        if (isHidden && hasFailed && hasEntered) {
+            // The driver may have failed by itself, after a write. The entry still holds, and a check could only fail.
+            return PostgresDialect.confirmed(what, link.sendPatiently("COMMIT")).thenReturn(Sequel.LEAVE);
+        }
+        return Mono.just(isHidden ? Sequel.COMMIT : Sequel.STAY);
+    }
+
+    @Override
+    public @Nullable String obstacle(UserStatement statement, boolean isAlone) {
+        return !isAlone && statement.worksAfterEnd()
+                ? "a write must not follow the end of the open transaction in one text or batch, because it would"
+                        + " commit unchecked; send it by itself"
+                : null;
+    }
+
+    @Override
+    public Throwable explain(Throwable error) {
+        return isHidden && CANNOT_COMMIT.equals(dialect.state(error)) ? refusal(POOLER, error) : error;
+    }
+
+    @Override
+    public boolean hasEntered() {
+        return hasEntered || hasSessionEntry;
+    }
+
+    @Override
+    public Mono<Void> beforeOwnCheck() {
+        return Mono.empty();
+    }
+
+    @Override
+    public Mono<Void> check() {
+        return link.sendPatiently(entry()).onErrorMap(this::ofCheck).then();
+    }
+
+    /** The driver's commit then finds no transaction, or ends an aborted one in its usual way. */
+    @Override
+    public Mono<Void> commit(Mono<Void> ofDriver) {
+        return PostgresDialect.confirmed(what, link.sendPatiently(entry() + "; COMMIT"))
+                .onErrorResume(this::isAborted, aborted -> isHidden ? link.send("ROLLBACK") : Mono.empty())
+                .onErrorMap(this::ofCheck)
+                .then(ofDriver)
+                .then(Mono.defer(this::leave));
+    }
+
+    @Override
+    public Mono<Void> rollBack(Mono<Void> ofDriver) {
+        return (isBegunByText ? dialect.rollBack(link) : Mono.<Void>empty())
+                .then(ofDriver)
+                .then(Mono.defer(this::leave));
+    }
+
+    /** The application's statements have their outcome by now, so a failure only costs the connection. */
+    private Mono<Void> leave() {
+        Mono<Reply> ofSession = hasSessionEntry
+                ? link.send("BEGIN; " + forEach("SELECT fencing_guard_leave_session($1::pg_catalog.text)") + "; COMMIT")
+                : Mono.empty();
+        hasEntered = false;
+        hasSessionEntry = false;
+        isBegunByText = false;
+        isHidden = false;
+        return ofSession.doOnError(e -> link.markUnusable()).onErrorComplete().then();
+    }
+
+    private boolean isAborted(Throwable error) {
+        return ABORTED.equals(dialect.state(error));
+    }
+
+    /** A lost reply is transient, because the application has written nothing. */
+    private Mono<Reply> own(String sql) {
+        return PostgresDialect.confirmed(what, link.send(sql))
+                .onErrorMap(e -> dialect.own(what, Stage.OPEN, dialect.errors().ofFence(what, e)));
+    }
+
+    /** The errors of the commit itself stay the driver's, so that the application's framework translates them. */
+    private Throwable ofCheck(Throwable error) {
+        FenceErrors errors = dialect.errors();
+        return errors.ofUser(what, Stage.OPEN, errors.ofFence(what, error)) instanceof FencingException own
+                        && !errors.isLost(error)
+                        && (errors.isLockTimeout(own)
+                                || OF_GUARD.matcher(String.valueOf(dialect.state(error)))
+                                        .matches())
+                ? own
+                : error;
+    }
+
+    private FencingGuardException refusal(String reason, @Nullable Throwable cause) {
+        return new FencingGuardException(Kind.PERMANENT, what + ": " + reason, cause);
+    }
+
+    private String advancing(SortedMap<String, FencingToken> due) {
+        return due.isEmpty() ? "" : fences.advanceAsText(due) + "; ";
+    }
+
+    private String entry() {
+        return forEach("CALL fencing_guard3_enter(" + PostgresText.LEASE + ")");
+    }
+
+    /** Returns one call for each lease. r2dbc-postgresql sends a statement right behind such a plain text. */
+    private String forEach(String call) {
+        return tokens.entrySet().stream()
+                .map(one ->
+                        PostgresText.of(new FenceCall(what, call, 0, fences.parameters(one.getKey(), one.getValue()))))
+                .collect(Collectors.joining("; "));
+    }
+}
