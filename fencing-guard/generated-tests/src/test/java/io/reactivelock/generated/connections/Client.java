@@ -29,7 +29,7 @@ interface Client<S extends Side> extends AutoCloseable {
     void run(Lease lease, Program<S> program) throws Exception;
 
     /**
-     * Borrows every connection, ends its transaction, and restores its settings.
+     * Borrows every connection, and ends its transaction. Those of the last program also get their first settings.
      *
      * @param commits whether an abandoned transaction commits, as it does with the next borrower's own
      * @param asksDriver whether to read the driver's settings too, which can cost round trips

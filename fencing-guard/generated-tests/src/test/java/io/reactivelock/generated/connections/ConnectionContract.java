@@ -46,7 +46,8 @@ abstract class ConnectionContract<S extends Side> {
     }
 
     private void assertBothLaws(Seeds seeds) throws SQLException {
-        Survey<S> survey = survey(Wrapping.GUARD, (all, vocabulary) -> own(seeds).forEach(all::judge));
+        Survey<S> survey =
+                survey(Wrapping.GUARD, (all, vocabulary) -> own(seeds).forEach(all::judge));
 
         assertThat(survey.findings().size()).describedAs("%s", survey).isZero();
     }
@@ -80,17 +81,22 @@ abstract class ConnectionContract<S extends Side> {
 
         Survey<S> survey = survey(Wrapping.NONE, (all, vocabulary) -> own(seeds).forEach(all::judge));
 
-        assertThat(survey.findings()).describedAs("%s", survey).extracting(Finding::kind).containsOnly(Judge.STALE_WRITE);
+        assertThat(survey.findings())
+                .describedAs("%s", survey)
+                .extracting(Finding::kind)
+                .containsOnly(Judge.STALE_WRITE);
         assertThat(survey.breaches(Law.CLOSED)).isGreaterThan(survey.sequences() / 4);
     }
 
     @Test
     void findsAWrapperThatDropsTheIsolationLevel() throws SQLException {
-        Survey<S> survey = survey(Wrapping.OPAQUE, (all, vocabulary) -> own(Seeds.fixed(10_000))
-                .filter(seed -> Generator.sequence(vocabulary, seed).steps().stream()
-                        .anyMatch(step -> step.call().name().startsWith("setTransactionIsolation")))
-                .takeWhile(seed -> all.breaches(Law.TRANSPARENT) == 0)
-                .forEach(all::judge));
+        Survey<S> survey = survey(
+                Wrapping.OPAQUE,
+                (all, vocabulary) -> own(Seeds.fixed(10_000))
+                        .filter(seed -> Generator.sequence(vocabulary, seed).steps().stream()
+                                .anyMatch(step -> step.call().name().startsWith("setTransactionIsolation")))
+                        .takeWhile(seed -> all.breaches(Law.TRANSPARENT) == 0)
+                        .forEach(all::judge));
 
         assertThat(survey.findings())
                 .filteredOn(finding -> finding.law() == Law.TRANSPARENT)

@@ -201,7 +201,8 @@ final class JdbcCalls {
         add(CURSORS, "read the rest of the cursor", s -> s.readCursor(Integer.MAX_VALUE));
         add(CURSORS, "close the cursor", JdbcSide::closeCursor);
         add(CURSORS, "updateRow()", s -> {
-            try (Statement query = s.connection.createStatement(ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_UPDATABLE);
+            try (Statement query =
+                            s.connection.createStatement(ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_UPDATABLE);
                     ResultSet rows = query.executeQuery(s.sql("SELECT id, n FROM item_# ORDER BY id"))) {
                 if (rows.next()) {
                     rows.updateInt(2, rows.getInt(2) + 7);
@@ -232,7 +233,11 @@ final class JdbcCalls {
     }
 
     private void addIsolation(String name, int level, Trait... traits) {
-        add(ISOLATION, "setTransactionIsolation(" + name + ")", s -> s.connection.setTransactionIsolation(level), traits);
+        add(
+                ISOLATION,
+                "setTransactionIsolation(" + name + ")",
+                s -> s.connection.setTransactionIsolation(level),
+                traits);
     }
 
     private void addMetadata() {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import javax.sql.DataSource;
 
-/** An application with the blocking client and a fenced {@code DataSource}. */
+/** An application with the blocking client, whose guard fences each borrowed connection. */
 final class JdbcClient implements Client<JdbcSide> {
     /** This client only binds leases to threads, so its own store stays empty. */
     private static final BlockingLockClient THREADS =
@@ -32,6 +32,7 @@ final class JdbcClient implements Client<JdbcSide> {
     private final DataSource pool;
     private final JdbcFencingGuard guard;
     private final Set<Connection> opened = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<Connection> used = Collections.newSetFromMap(new IdentityHashMap<>());
     private String newSession;
     private String newDriver;
     private int isolation;
@@ -58,19 +59,24 @@ final class JdbcClient implements Client<JdbcSide> {
 
     @Override
     public void run(Lease lease, Program<JdbcSide> program) throws Exception {
+        used.clear();
         if (lease == null) {
-            program.run(side -> new JdbcSide(side, pool.getConnection(), fetchSize));
+            program.run(side -> new JdbcSide(side, borrow(), fetchSize));
             return;
         }
         THREADS.withLease(lease, held -> {
             program.run(side -> new JdbcSide(
                     side,
-                    wrapping.isGuard()
-                            ? guard.dataSource().getConnection()
-                            : wrapping.control(Connection.class, pool.getConnection(), null),
- fetchSize));
+                    wrapping.isGuard() ? guard.fenced(borrow()) : wrapping.control(Connection.class, borrow(), null),
+                    fetchSize));
             return true;
         });
+    }
+
+    private Connection borrow() throws SQLException {
+        Connection pooled = pool.getConnection();
+        used.add(pooled.unwrap(driver.type));
+        return pooled;
     }
 
     @Override
@@ -110,7 +116,7 @@ final class JdbcClient implements Client<JdbcSide> {
         if (hasTransaction) {
             execute(connection, List.of(commits ? "COMMIT" : "ROLLBACK"));
         }
-        String settings = changes(connection, asksDriver);
+        String settings = used.contains(connection.unwrap(driver.type)) ? changes(connection, asksDriver) : "";
         if (!settings.isEmpty() || isAutoCommit != kind.isAutoCommit()) {
             restore(connection);
         }

@@ -5,7 +5,11 @@ record JdbcSetup(JdbcPool pool, boolean hasFailover, String options) implements 
     @Override
     public Client<JdbcSide> open(Tables tables, Wrapping wrapping) {
         String url = tables.database().jdbcUrl() + (options.isEmpty() ? "" : "&" + options);
-        return new JdbcClient(tables, wrapping, pool, hasFailover ? JdbcDriver.of(tables.pair()).withFailover(url) : url);
+        return new JdbcClient(
+                tables,
+                wrapping,
+                pool,
+                hasFailover ? JdbcDriver.of(tables.pair()).withFailover(url) : url);
     }
 
     @Override

@@ -35,8 +35,8 @@ final class Judge<S extends Side> {
         if (valid.breakdown != null) {
             return found(Law.TRANSPARENT, BREAKDOWN, valid, valid.outcomes.size() + 1, valid.breakdown);
         }
-        IntPredicate isRefused = index -> call(index).mayBe(Effect.REFUSED)
-                && valid.outcomes.get(index).isRefusal();
+        IntPredicate isRefused = index ->
+                call(index).mayBe(Effect.REFUSED) && valid.outcomes.get(index).isRefusal();
         Run bare = runner.bare(sequence, isRefused);
         if (bare.breakdown != null) {
             return found(Law.TRANSPARENT, BREAKDOWN + " without the guard", bare, size(), bare.breakdown);
@@ -104,7 +104,9 @@ final class Judge<S extends Side> {
         if (stale.damage != null && sequence.takeover() == 0) {
             return found(Law.CLOSED, "the pool gets a broken connection", stale, size(), stale.damage);
         }
-        if (stale.returned.stream().anyMatch(Returned::isManual) && !leavesManual(stale, 0) && !leavesManual(stale, 1)) {
+        if (stale.returned.stream().anyMatch(Returned::isManual)
+                && !leavesManual(stale, 0)
+                && !leavesManual(stale, 1)) {
             return found(Law.CLOSED, "a connection returns without auto-commit", stale, size(), stale.returned);
         }
         return Optional.empty();

@@ -102,8 +102,14 @@ final class R2dbcCalls {
         addMethod(SAVEPOINTS, "createSavepoint()", c -> c.createSavepoint("written"));
         addMethod(SAVEPOINTS, "rollbackTransactionToSavepoint()", c -> c.rollbackTransactionToSavepoint("written"));
         addMethod(SAVEPOINTS, "releaseSavepoint()", c -> c.releaseSavepoint("written"));
-        add(SAVEPOINTS, "build begin, update, savepoint and commit at once, and run them", s -> s.call(c -> Flux.concat(
-                c.beginTransaction(), execute(s, UPDATE), c.createSavepoint("written"), c.commitTransaction())));
+        add(
+                SAVEPOINTS,
+                "build begin, update, savepoint and commit at once, and run them",
+                s -> s.call(c -> Flux.concat(
+                        c.beginTransaction(),
+                        execute(s, UPDATE),
+                        c.createSavepoint("written"),
+                        c.commitTransaction())));
     }
 
     private void addSettings() {
@@ -123,37 +129,68 @@ final class R2dbcCalls {
         addMethod(METADATA, "getMetadata()", c -> Mono.just(c.getMetadata().getDatabaseVersion()));
         addMethod(METADATA, "validate(LOCAL)", c -> c.validate(ValidationDepth.LOCAL));
         addMethod(METADATA, "validate(REMOTE)", c -> c.validate(ValidationDepth.REMOTE));
-        addRequest(METADATA, "describe the columns of a query", s -> Flux.from(s.statement(SELECT).execute())
-                .concatMapDelayError(result -> result.map((row, columns) -> columns.getColumnMetadata(0).getName()
-                        + columns.getColumnMetadata(0).getType().getName())));
+        addRequest(
+                METADATA,
+                "describe the columns of a query",
+                s -> Flux.from(s.statement(SELECT).execute())
+                        .concatMapDelayError(result -> result.map(
+                                (row, columns) -> columns.getColumnMetadata(0).getName()
+                                        + columns.getColumnMetadata(0).getType().getName())));
     }
 
     private void addBegin(Topic topic, Option<?> option, Object value, Trait... traits) {
         String name = value instanceof IsolationLevel level ? level.asSql() : option.name() + " " + value;
-        addMethod(topic, "beginTransaction(" + name + ")", c -> c.beginTransaction(new Definition(option, value)), traits);
+        addMethod(
+                topic,
+                "beginTransaction(" + name + ")",
+                c -> c.beginTransaction(new Definition(option, value)),
+                traits);
     }
 
     private void addStatements() {
-        addRequest(WRITES, "getRowsUpdated() of a bound update", s -> Flux.from(
-                        withParameter(s, "UPDATE item_# SET n = n + ?").bind(0, 100).execute())
-                .concatMapDelayError(Result::getRowsUpdated));
-        addRequest(WRITES, "getRowsUpdated() of a duplicate", s -> Flux.from(s.statement(DUPLICATE).execute())
-                .concatMapDelayError(Result::getRowsUpdated));
-        addRequest(READS, "map() of a bound query", s -> Flux.from(
-                        withParameter(s, "SELECT n FROM item_# WHERE id = ?").bind(0, 1).execute())
-                .concatMapDelayError(result -> result.map((row, columns) -> R2dbcSide.describe(row))));
-        addRequest(STATEMENTS, "returnGeneratedValues()", s -> segments(s.statement("INSERT INTO item_# VALUES (9, 9)")
-                .returnGeneratedValues("id")
-                .execute()));
-        addRequest(STATEMENTS, "bind a parameter that does not exist", s -> segments(
-                withParameter(s, "UPDATE item_# SET n = ?").bind(1, 1).execute()));
-        addRequest(STATEMENTS, "start an update and a query at once", s -> Flux.mergeSequential(
-                execute(s, UPDATE), execute(s, SELECT)));
-        addRequest(STATEMENTS, "start a duplicate and an update at once", s -> Flux.mergeSequential(
-                execute(s, DUPLICATE), execute(s, UPDATE)));
-        addRequest(STATEMENTS, "query as soon as a duplicate fails", s -> Flux.from(s.statement(DUPLICATE).execute())
-                .<Object>concatMap(Result::getRowsUpdated)
-                .onErrorResume(e -> execute(s, SELECT)));
+        addRequest(
+                WRITES,
+                "getRowsUpdated() of a bound update",
+                s -> Flux.from(withParameter(s, "UPDATE item_# SET n = n + ?")
+                                .bind(0, 100)
+                                .execute())
+                        .concatMapDelayError(Result::getRowsUpdated));
+        addRequest(
+                WRITES,
+                "getRowsUpdated() of a duplicate",
+                s -> Flux.from(s.statement(DUPLICATE).execute()).concatMapDelayError(Result::getRowsUpdated));
+        addRequest(
+                READS,
+                "map() of a bound query",
+                s -> Flux.from(withParameter(s, "SELECT n FROM item_# WHERE id = ?")
+                                .bind(0, 1)
+                                .execute())
+                        .concatMapDelayError(result -> result.map((row, columns) -> R2dbcSide.describe(row))));
+        addRequest(
+                STATEMENTS,
+                "returnGeneratedValues()",
+                s -> segments(s.statement("INSERT INTO item_# VALUES (9, 9)")
+                        .returnGeneratedValues("id")
+                        .execute()));
+        addRequest(
+                STATEMENTS,
+                "bind a parameter that does not exist",
+                s -> segments(
+                        withParameter(s, "UPDATE item_# SET n = ?").bind(1, 1).execute()));
+        addRequest(
+                STATEMENTS,
+                "start an update and a query at once",
+                s -> Flux.mergeSequential(execute(s, UPDATE), execute(s, SELECT)));
+        addRequest(
+                STATEMENTS,
+                "start a duplicate and an update at once",
+                s -> Flux.mergeSequential(execute(s, DUPLICATE), execute(s, UPDATE)));
+        addRequest(
+                STATEMENTS,
+                "query as soon as a duplicate fails",
+                s -> Flux.from(s.statement(DUPLICATE).execute())
+                        .<Object>concatMap(Result::getRowsUpdated)
+                        .onErrorResume(e -> execute(s, SELECT)));
         add(STATEMENTS, "build an update for later", s -> s.built = execute(s, UPDATE));
         add(STATEMENTS, "subscribe to the update that was built", s -> {
             Publisher<?> built = s.built;
@@ -165,7 +202,8 @@ final class R2dbcCalls {
     private void addBatches() {
         for (List<Integer> ids : List.of(List.of(11, 12, 13), List.of(14, 1, 15))) {
             addRequest(BATCHES, "insert with the bindings " + ids, s -> {
-                Statement insert = withParameter(s, "INSERT INTO item_# VALUES (?, 0)").bind(0, ids.get(0));
+                Statement insert =
+                        withParameter(s, "INSERT INTO item_# VALUES (?, 0)").bind(0, ids.get(0));
                 ids.subList(1, ids.size()).forEach(id -> insert.add().bind(0, id));
                 return segments(insert.execute());
             });
@@ -191,12 +229,20 @@ final class R2dbcCalls {
         add(CURSORS, "read a row of the cursor", s -> s.readCursor(1));
         add(CURSORS, "read the rest of the cursor", s -> s.readCursor(Integer.MAX_VALUE));
         add(CURSORS, "cancel the cursor", R2dbcSide::cancelCursor);
-        addRequest(CURSORS, "stream " + Tables.FAILS_LATE, s -> segments(
-                s.statement(Tables.FAILS_LATE).fetchSize(2).execute()));
-        addRequest(CURSORS, "update for each row of a query", s -> execute(s, SELECT).concatMap(row -> execute(s, UPDATE)));
+        addRequest(
+                CURSORS,
+                "stream " + Tables.FAILS_LATE,
+                s -> segments(s.statement(Tables.FAILS_LATE).fetchSize(2).execute()));
+        addRequest(
+                CURSORS,
+                "update for each row of a query",
+                s -> execute(s, SELECT).concatMap(row -> execute(s, UPDATE)));
         if (isPostgres) {
             String returning = "UPDATE item_# SET n = n + 1 RETURNING 1";
-            addRequest(CURSORS, "stream " + returning, s -> segments(s.statement(returning).fetchSize(2).execute()));
+            addRequest(
+                    CURSORS,
+                    "stream " + returning,
+                    s -> segments(s.statement(returning).fetchSize(2).execute()));
         }
     }
 
@@ -204,26 +250,36 @@ final class R2dbcCalls {
     private void addLargeObjects() {
         String write = isPostgres ? "SELECT lo_put(body, 0, ?) FROM document_#" : "UPDATE document_# SET body = ?";
         String read = "SELECT " + (isPostgres ? "lo_get(body)" : "body") + " FROM document_#";
-        addRequest(LARGE_OBJECTS, "bind a Blob", s -> segments(withParameter(s, write)
-                .bind(0, Blob.from(Mono.fromSupplier(() -> ByteBuffer.wrap("new".getBytes(UTF_8)))))
-                .execute()));
-        addRequest(LARGE_OBJECTS, "stream a Blob", s -> Flux.from(s.statement(read).execute())
-                .concatMapDelayError(result -> result.map(row -> row.get(0, Blob.class)))
-                .concatMap(Blob::stream)
-                .map(UTF_8::decode));
+        addRequest(
+                LARGE_OBJECTS,
+                "bind a Blob",
+                s -> segments(withParameter(s, write)
+                        .bind(0, Blob.from(Mono.fromSupplier(() -> ByteBuffer.wrap("new".getBytes(UTF_8)))))
+                        .execute()));
+        addRequest(
+                LARGE_OBJECTS,
+                "stream a Blob",
+                s -> Flux.from(s.statement(read).execute())
+                        .concatMapDelayError(result -> result.map(row -> row.get(0, Blob.class)))
+                        .concatMap(Blob::stream)
+                        .map(UTF_8::decode));
     }
 
     private void addUnwrapped() {
         add(UNWRAPPED, "unwrap()", R2dbcSide::unwrapped);
-        addUnchecked("execute an update on the unwrapped connection", s -> s.call(c -> segments(
-                s.unwrapped().createStatement(s.sql(UPDATE)).execute())));
+        addUnchecked(
+                "execute an update on the unwrapped connection",
+                s -> s.call(c ->
+                        segments(s.unwrapped().createStatement(s.sql(UPDATE)).execute())));
         if (isPostgres) {
-            addUnchecked("COPY FROM", s -> s.call(c -> ((PostgresqlConnection) s.unwrapped())
-                    .copyIn(
-                            s.sql("COPY item_# FROM STDIN (FORMAT csv)"),
-                            Mono.fromSupplier(() -> Unpooled.copiedBuffer("21,21\n", UTF_8)))
-                    // the driver reports an error before the server is ready again
-                    .onErrorResume(e -> execute(s, "SELECT 1").then(Mono.error(e)))));
+            addUnchecked(
+                    "COPY FROM",
+                    s -> s.call(c -> ((PostgresqlConnection) s.unwrapped())
+                            .copyIn(
+                                    s.sql("COPY item_# FROM STDIN (FORMAT csv)"),
+                                    Mono.fromSupplier(() -> Unpooled.copiedBuffer("21,21\n", UTF_8)))
+                            // the driver reports an error before the server is ready again
+                            .onErrorResume(e -> execute(s, "SELECT 1").then(Mono.error(e)))));
         }
     }
 

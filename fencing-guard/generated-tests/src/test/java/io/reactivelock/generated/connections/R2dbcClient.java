@@ -5,10 +5,13 @@ import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Wrapped;
 import io.reactivelock.Lease;
 import io.reactivelock.generated.Patience;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -20,6 +23,7 @@ final class R2dbcClient implements Client<R2dbcSide> {
     private final OpenConnections opened;
     private final ConnectionPool pool;
     private final FencedFactory fenced;
+    private final Set<Object> used = ConcurrentHashMap.newKeySet();
     private final IsolationLevel isolation;
     private final String newSession;
 
@@ -49,14 +53,20 @@ final class R2dbcClient implements Client<R2dbcSide> {
 
     @Override
     public void run(Lease lease, Program<R2dbcSide> program) throws Exception {
+        used.clear();
+        Mono<Connection> pooled = pool.create().doOnNext(connection -> used.add(unwrap(connection)));
         if (lease == null) {
-            program.run(side -> new R2dbcSide(side, await(pool.create()), Context.empty()));
+            program.run(side -> new R2dbcSide(side, await(pooled), Context.empty()));
             return;
         }
         Mono<Connection> borrowed = wrapping.isGuard()
-                ? fenced.create(lease)
-                : pool.create().map(bare -> wrapping.control(Connection.class, bare, Mono.empty()));
+                ? fenced.create(lease, pooled)
+                : pooled.map(bare -> wrapping.control(Connection.class, bare, Mono.empty()));
         program.run(side -> new R2dbcSide(side, await(borrowed), lease.putInto(Context.empty())));
+    }
+
+    private static Object unwrap(Connection pooled) {
+        return ((Wrapped<?>) pooled).unwrap();
     }
 
     @Override
@@ -73,13 +83,15 @@ final class R2dbcClient implements Client<R2dbcSide> {
     /** These drivers deny auto-commit during a transaction, so the end of one tells both facts apart. */
     private Mono<Returned> recover(Connection connection, boolean commits, boolean asksDriver) {
         boolean wasAutoCommit = connection.isAutoCommit();
+        if (wasAutoCommit && !used.contains(unwrap(connection))) {
+            return Mono.just(new Returned(false, false, ""));
+        }
         Mono<Void> end = wasAutoCommit ? Mono.empty() : execute(connection, List.of(commits ? "COMMIT" : "ROLLBACK"));
         return end.then(Mono.defer(() -> {
             boolean isManual = !connection.isAutoCommit();
             return changes(connection)
-                    .delayUntil(settings -> settings.isEmpty() && !isManual && !asksDriver
-                            ? Mono.empty()
-                            : restore(connection))
+                    .delayUntil(settings ->
+                            settings.isEmpty() && !isManual && !asksDriver ? Mono.empty() : restore(connection))
                     .map(settings -> new Returned(isManual, !wasAutoCommit && !isManual, settings));
         }));
     }
@@ -106,7 +118,8 @@ final class R2dbcClient implements Client<R2dbcSide> {
         return Flux.defer(() -> connection.createStatement(tables.settings()).execute())
                 .concatMap(result -> result.map((row, columns) -> R2dbcSide.describe(row)))
                 .single()
-                .map(settings -> settings + ", " + connection.getTransactionIsolationLevel().asSql());
+                .map(settings -> settings + ", "
+                        + connection.getTransactionIsolationLevel().asSql());
     }
 
     private static Mono<Void> execute(Connection connection, List<String> statements) {

@@ -12,7 +12,7 @@ record R2dbcSetup(String options) implements Setup<R2dbcSide> {
     /** On MySQL, a cached statement would keep the schema of an earlier sequence. */
     static List<String> options(Pair pair) {
         return switch (pair.driver()) {
-            case "r2dbc-postgresql" -> List.of("", "fetchSize=1", "forceBinary=true", "compatibilityMode=true");
+            case "r2dbc-postgresql" -> List.of("", "fetchSize=1", "forceBinary=true");
             case "r2dbc-mariadb" -> List.of("allowMultiQueries=true", "", "useServerPrepStmts=true&prepareCacheSize=0");
             default -> List.of("", "useServerPrepareStatement=true&prepareCacheSize=0");
         };

@@ -42,7 +42,8 @@ abstract class R2dbcTck implements TestKit<Object> {
     void open() throws SQLException {
         database = Database.create(pair);
         leases = new Leases(database);
-        bare = new OpenConnections(database.r2dbcFactory(R2dbcSetup.options(pair).get(0), List.of()));
+        bare = new OpenConnections(
+                database.r2dbcFactory(R2dbcSetup.options(pair).get(0), List.of()));
         fenced = new FencedFactory(bare, Patience.OPTIONS);
         fixtures = new SingleConnectionDataSource(database.jdbcUrl(), true);
     }
@@ -70,7 +71,9 @@ abstract class R2dbcTck implements TestKit<Object> {
     void failsUnderAStaleLease() { // the control
         leases.supersede(lease);
 
-        assertThatThrownBy(this::transactionCommit).isInstanceOf(AssertionError.class).hasMessageContaining("stale");
+        assertThatThrownBy(this::transactionCommit)
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("stale");
     }
 
     @Override
@@ -78,7 +81,7 @@ abstract class R2dbcTck implements TestKit<Object> {
         return new ConnectionFactory() {
             @Override
             public Mono<Connection> create() {
-                return fenced.create(lease);
+                return fenced.create(lease, bare.create());
             }
 
             @Override

@@ -60,7 +60,8 @@ final class Tables {
         execute("CREATE SCHEMA {tenant}", "CREATE ROLE {clerk}");
         execute("CREATE FUNCTION fails_at_four(id int) RETURNS int LANGUAGE plpgsql"
                 + " AS 'BEGIN RETURN 12 / (4 - id); END'");
-        createItems("int", "ON CONFLICT (id) DO UPDATE SET n = excluded.n", "string_agg(id || '=' || n, ' ' ORDER BY id)");
+        createItems(
+                "int", "ON CONFLICT (id) DO UPDATE SET n = excluded.n", "string_agg(id || '=' || n, ' ' ORDER BY id)");
         String update = "UPDATE item_# SET n = n + 1 WHERE id = 1";
         forEachSide(
                 "CREATE TABLE deferred_# (id int UNIQUE DEFERRABLE INITIALLY DEFERRED)",
@@ -69,7 +70,10 @@ final class Tables {
                 "CREATE PROCEDURE writes_#() LANGUAGE sql AS '" + update + "'",
                 "CREATE PROCEDURE commits_#() LANGUAGE plpgsql AS 'BEGIN " + update + "; COMMIT; " + update + "; END'");
         part("encode(lo_get(body), 'escape')", "document_#", "SELECT lo_put(body, 0, 'old') FROM document_#");
-        part("obj_description('item_#'::regclass, 'pg_class')", "(SELECT) comment_#", "COMMENT ON TABLE item_# IS NULL");
+        part(
+                "obj_description('item_#'::regclass, 'pg_class')",
+                "(SELECT) comment_#",
+                "COMMENT ON TABLE item_# IS NULL");
     }
 
     private void createOnMySql() {
@@ -86,7 +90,8 @@ final class Tables {
                         "SET GLOBAL log_bin_trust_function_creators = ON");
         execute("CREATE FUNCTION fails_at_four(id int) RETURNS int DETERMINISTIC"
                 + " BEGIN IF id = 4 THEN SIGNAL SQLSTATE '22012'; END IF; RETURN id; END");
-        createItems("int AUTO_INCREMENT", "ON DUPLICATE KEY UPDATE n = id * 10", "GROUP_CONCAT(id, '=', n ORDER BY id)");
+        createItems(
+                "int AUTO_INCREMENT", "ON DUPLICATE KEY UPDATE n = id * 10", "GROUP_CONCAT(id, '=', n ORDER BY id)");
         String update = "UPDATE item_# SET n = n + 1 WHERE id = 1";
         forEachSide(
                 "CREATE TABLE document_# (id int PRIMARY KEY, body blob) SELECT 1 AS id, 'old' AS body",
@@ -99,7 +104,11 @@ final class Tables {
     private void createItems(String key, String orUpdate, String rows) {
         for (String table : List.of("item_#", "{tenant}.item_#")) {
             forEachSide("CREATE TABLE " + table + " (id " + key + " PRIMARY KEY, n int)");
-            part(rows, table, "DELETE FROM " + table + " WHERE id > 5", "INSERT INTO " + table + ITEMS + " " + orUpdate);
+            part(
+                    rows,
+                    table,
+                    "DELETE FROM " + table + " WHERE id > 5",
+                    "INSERT INTO " + table + ITEMS + " " + orUpdate);
         }
     }
 

@@ -31,14 +31,15 @@ enum Wrapping {
         if (this != OPAQUE) {
             return connection;
         }
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, values) -> {
-            try {
-                return method.getName().startsWith("setTransactionIsolation")
-                        ? reply
-                        : method.invoke(connection, values);
-            } catch (InvocationTargetException e) {
-                throw e.getCause();
-            }
-        }));
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (self, method, values) -> {
+                    try {
+                        return method.getName().startsWith("setTransactionIsolation")
+                                ? reply
+                                : method.invoke(connection, values);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                }));
     }
 }
