@@ -7,12 +7,16 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens connections as a Hikari pool does, but outside that pool. Threads that wait for a lock can hold all of its
  * connections. Each new connection reads the pool's current credentials.
  */
 record BesideHikari(HikariDataSource pool) implements Source {
+    /** With this system property, Hikari calls {@code getPassword()} in place of {@code getCredentials()}. */
+    private static final String ASKS_FOR_PASSWORD = "com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride";
+
     static boolean supports(DataSource dataSource) throws SQLException {
         return dataSource.isWrapperFor(HikariDataSource.class);
     }
@@ -41,13 +45,26 @@ record BesideHikari(HikariDataSource pool) implements Source {
         return ((HikariPool) pool.getHikariPoolMXBean()).getUnwrappedDataSource();
     }
 
+    /** Asks for the login in Hikari's own order. */
     private Connection connect(DataSource driver) throws SQLException {
         if (hasCredentialsProvider()) {
-            var credentials = pool.getCredentialsProvider().getCredentials();
-            return driver.getConnection(credentials.getUsername(), credentials.getPassword());
+            var provided = pool.getCredentialsProvider().getCredentials();
+            return connect(driver, provided.getUsername(), provided.getPassword());
         }
-        String user = pool.getUsername();
-        return user == null ? driver.getConnection() : driver.getConnection(user, pool.getPassword());
+        if (!Boolean.getBoolean(ASKS_FOR_PASSWORD)) {
+            try {
+                var own = pool.getCredentials();
+                return connect(driver, own.getUsername(), own.getPassword());
+            } catch (NoSuchMethodError beforeHikari6) {
+                return connect(driver, pool.getUsername(), pool.getPassword());
+            }
+        }
+        return connect(driver, pool.getUsername(), pool.getPassword());
+    }
+
+    private static Connection connect(DataSource driver, @Nullable String user, @Nullable String password)
+            throws SQLException {
+        return user == null ? driver.getConnection() : driver.getConnection(user, password);
     }
 
     private boolean hasCredentialsProvider() {
@@ -78,6 +95,10 @@ record BesideHikari(HikariDataSource pool) implements Source {
     public boolean mayBePooled() {
         return false;
     }
+
+    /** No pool knows the connection, so its close suffices. */
+    @Override
+    public void evict(Connection connection) {}
 
     @Override
     public Optional<String> url() {

@@ -3,6 +3,7 @@ package io.reactivelock.jdbc;
 import io.r2dbc.spi.ConnectionMetadata;
 import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.sql.internal.BridgedConnection;
+import io.reactivelock.sql.internal.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -37,10 +38,11 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     /** The longest delay of a renewal. The driver sends nothing while it waits for notifications. */
     private static final int LISTEN_MILLIS = 20;
 
+    private final Source source;
     private final Connection connection;
     private final Executor thread;
     private final Database database;
-    private final boolean mayBePooled;
+    private final ChangedSettings settings;
     private final Product product;
     private final long greetedId;
     private final boolean showsNotifications;
@@ -49,18 +51,22 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
             Sinks.many().multicast().directBestEffort();
     private final AtomicBoolean listening = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean isUnusable;
     private volatile @Nullable Statement running;
 
-    private BridgedJdbcConnection(Connection connection, Executor thread, Database database, boolean mayBePooled)
+    private BridgedJdbcConnection(
+            Source source, Connection connection, Executor thread, Database database, Duration replyTimeout)
             throws SQLException {
+        this.source = source;
         this.connection = connection;
         this.thread = thread;
         this.database = database;
-        this.mayBePooled = mayBePooled;
+        this.settings = ChangedSettings.apply(
+                connection, database, replyTimeout.plus(AFTER_REPLY_TIMEOUT), source.mayBePooled());
         this.product = new Product(
                 connection.getMetaData().getDatabaseProductName(),
                 connection.getMetaData().getDatabaseProductVersion());
-        this.greetedId = greetedId(connection.unwrap(Connection.class));
+        this.greetedId = greetedId(JdbcConnections.ofDriver(connection));
         this.showsNotifications = PgJdbc.IS_PRESENT && PgJdbc.Driver.isBehind(connection);
     }
 
@@ -71,24 +77,14 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
             return Threads.run(thread, () -> {
                 Connection connection = source.open();
                 try {
-                    prepare(connection, database, replyTimeout);
-                    return new BridgedJdbcConnection(connection, thread, database, source.mayBePooled());
+                    return new BridgedJdbcConnection(source, connection, thread, database, replyTimeout);
                 } catch (SQLException | RuntimeException e) {
+                    source.evict(connection);
                     connection.close();
                     throw e;
                 }
             });
         });
-    }
-
-    private static void prepare(Connection connection, Database database, Duration replyTimeout) throws SQLException {
-        connection.setNetworkTimeout(
-                Runnable::run, (int) replyTimeout.plus(AFTER_REPLY_TIMEOUT).toMillis());
-        connection.setAutoCommit(true);
-        if (database == Database.POSTGRESQL
-                && connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED) {
-            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-        }
     }
 
     /** Tries the method of MariaDB's driver, and that of MySQL's. */
@@ -127,6 +123,11 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
         }
         try {
             return statement.send(connection, sent -> running = sent);
+        } catch (SQLException e) {
+            if (closed.get()) {
+                markUnusable(); // no backend judges this error any more
+            }
+            throw e;
         } finally {
             running = null;
         }
@@ -148,6 +149,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
         if (!showsNotifications) {
             return Optional.empty();
         }
+        settings.listensTo(channel);
         Mono<String> start = Mono.fromRunnable(() -> {
             if (listening.compareAndSet(false, true)) {
                 thread.execute(this::listen);
@@ -171,6 +173,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
             PgJdbc.Driver.notifications(connection, LISTEN_MILLIS).forEach(notifications::tryEmitNext);
             thread.execute(this::listen);
         } catch (SQLException e) {
+            markUnusable();
             close().subscribe();
             notifications.tryEmitError(new JdbcFailure(e));
         }
@@ -184,6 +187,11 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     @Override
     public ConnectionMetadata getMetadata() {
         return product;
+    }
+
+    @Override
+    public void markUnusable() {
+        isUnusable = true;
     }
 
     boolean isClosed() {
@@ -213,14 +221,24 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
         });
     }
 
-    /** A pool must not lend the session again: it may listen, hold user-level locks, or have other settings. */
+    /** A session returns to the application's pool as it was borrowed, or is evicted. (G10) */
     private @Nullable Void disconnect() throws SQLException {
         try (connection) {
-            if (mayBePooled) {
-                connection.abort(Runnable::run);
+            if (source.mayBePooled() && (isUnusable || !tryRestore())) {
+                source.evict(connection);
             }
         }
         return null;
+    }
+
+    private boolean tryRestore() {
+        try {
+            settings.restore();
+            return true;
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("Could not restore the settings of a database connection", e);
+            return false;
+        }
     }
 
     private record Product(String getDatabaseProductName, String getDatabaseVersion) implements ConnectionMetadata {}

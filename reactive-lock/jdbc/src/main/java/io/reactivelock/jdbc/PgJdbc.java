@@ -44,6 +44,11 @@ final class PgJdbc {
                             .toList();
         }
 
+        /** Empties the driver's buffer, so that the next borrower gets none of the backend's notifications. */
+        static void dropNotifications(Connection connection) throws SQLException {
+            connection.unwrap(PGConnection.class).getNotifications();
+        }
+
         static Optional<String> routine(SQLException report) {
             ServerErrorMessage message = null;
             if (report instanceof PSQLException error) {

@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import io.reactivelock.sql.internal.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -11,6 +12,9 @@ interface Source {
 
     /** Returns whether the connections may belong to a pool of the application. */
     boolean mayBePooled();
+
+    /** Keeps a pool from lending a connection again. The caller still closes it. */
+    void evict(Connection connection);
 
     /** Returns the JDBC URL, if it is known without a connection. */
     Optional<String> url();
@@ -48,6 +52,11 @@ interface Source {
         @Override
         public boolean mayBePooled() {
             return true;
+        }
+
+        @Override
+        public void evict(Connection connection) {
+            JdbcConnections.evict(dataSource, connection);
         }
 
         @Override

@@ -53,7 +53,7 @@ final class Store implements AutoCloseable {
     }
 
     /**
-     * @param driver mariadb or mysql
+     * @param driver the scheme of the URL, such as mariadb or mysql
      */
     static Store of(MySqlDatabase database, String driver) {
         String options = "?allowPublicKeyRetrieval=true&sslMode=" + (driver.equals("mysql") ? "DISABLED" : "disable");

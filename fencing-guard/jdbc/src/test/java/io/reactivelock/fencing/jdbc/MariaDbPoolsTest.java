@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.jdbc.PoolOfOne.Kind;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
+import io.reactivelock.sql.internal.JdbcConnections;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import javax.sql.DataSource;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.mariadb.jdbc.MariaDbPoolDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The connections that the guard returns to a pool, with both drivers for MySQL and MariaDB. */
@@ -65,6 +68,22 @@ class MariaDbPoolsTest {
             assertThat(pool.ask(SESSION)).isEqualTo(before);
             guard.enforce("probed", "'probed'");
             assertThat(pool.ask(SESSION)).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void evictsAConnectionFromThePoolInsideMariaDbsDriver() throws SQLException {
+        try (MariaDbPoolDataSource pool =
+                new MariaDbPoolDataSource(shared.user().jdbcUrl() + "&maxPoolSize=1&poolValidMinDelay=3600000")) {
+            String severed;
+            try (Connection connection = pool.getConnection()) {
+                severed = PoolOfOne.ask(connection, shared.sessionId());
+                JdbcConnections.evict(pool, connection);
+            }
+
+            try (Connection next = pool.getConnection()) {
+                assertThat(PoolOfOne.ask(next, shared.sessionId())).isNotEqualTo(severed);
+            }
         }
     }
 

@@ -13,6 +13,7 @@ import io.reactivelock.fencing.r2dbc.Database;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -70,6 +71,18 @@ class PgDriverTest {
 
             assertThat(connection.unwrap(PGConnection.class).getAutosave()).isEqualTo(AutoSave.ALWAYS);
             assertThatThrownBy(() -> log(connection)).hasMessageContaining("current transaction is aborted");
+        }
+    }
+
+    @Test
+    void readsAllRowsBeforeACommitInTheSameTextDespiteADefaultFetchSize() throws SQLException {
+        try (Connection connection = connections("defaultRowFetchSize=1").getConnection()) {
+            connection.setAutoCommit(false);
+            Sql plain = Sql.of("SELECT generate_series(1, 2); COMMIT");
+            Sql bound = new Sql("SELECT generate_series(1, $1); COMMIT", List.of(3), false);
+
+            assertThat(Statements.send(connection, plain, false).rows()).hasSize(2);
+            assertThat(Statements.send(connection, bound, false).rows()).hasSize(3);
         }
     }
 

@@ -11,6 +11,7 @@ import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BackendTimes;
 import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.PooledConnections;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -209,18 +210,20 @@ final class Doorbell implements LossSignals {
         private Mono<?> mark(Connection session) {
             connected = true;
             marked = session;
-            return sharedSessions || polls
-                    ? Mono.empty()
-                    : own.onDedicated(session, DoorbellCalls.mark(address)).doOnNext(rows -> {
-                        if (bell && !rows.contains(true)) {
-                            throw new LockBackendException(
-                                    BackendCall.NO_LOCK,
-                                    LockBackendException.Kind.TRANSIENT,
-                                    "the server still keeps the last session of the listener",
-                                    null);
-                        }
-                        bell = rows.contains(true);
-                    });
+            if (sharedSessions || polls) {
+                return Mono.empty();
+            }
+            PooledConnections.neverReuse(session); // a late ring would interrupt the next borrower's statement
+            return own.onDedicated(session, DoorbellCalls.mark(address)).doOnNext(rows -> {
+                if (bell && !rows.contains(true)) {
+                    throw new LockBackendException(
+                            BackendCall.NO_LOCK,
+                            LockBackendException.Kind.TRANSIENT,
+                            "the server still keeps the last session of the listener",
+                            null);
+                }
+                bell = rows.contains(true);
+            });
         }
 
         /** An empty reply can come from a ring, so only further signals prove that the earlier ones are deleted. */

@@ -10,6 +10,9 @@ public interface BridgedConnection extends Connection {
     /** Returns the session id in MySQL's greeting, or -1. */
     long greetedId();
 
+    /** Makes {@link #close()} evict the session from its pool. Otherwise it returns there with its own settings. */
+    void markUnusable();
+
     /** Interrupts the running statement on PostgreSQL, also after {@link #close()}. */
     Mono<Void> cancelRequest();
 

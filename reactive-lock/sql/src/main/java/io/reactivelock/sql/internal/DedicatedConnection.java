@@ -95,7 +95,7 @@ public final class DedicatedConnection {
                         opened -> {
                             MySqlDrivers.repairQueue(opened);
                             if (!attempt.complete(opened)) {
-                                close(opened).subscribe();
+                                retire(opened).subscribe();
                             }
                         },
                         attempt::completeExceptionally);
@@ -111,12 +111,12 @@ public final class DedicatedConnection {
                     && known.getNow(connection) == connection) {
                 current.compareAndSet(known, null);
             }
-            return close(connection);
+            return PooledConnections.discard(connection, timeouts);
         });
     }
 
-    private Mono<Void> close(Connection connection) {
-        return PooledConnections.discard(connection, timeouts);
+    private Mono<Void> retire(Connection connection) {
+        return PooledConnections.retire(connection, timeouts);
     }
 
     /** Closes the connection, even if it is still opening. Later calls fail. */
@@ -125,7 +125,7 @@ public final class DedicatedConnection {
             CompletableFuture<Connection> last = current.getAndSet(CLOSED);
             return last == null || last == CLOSED
                     ? Mono.empty()
-                    : Mono.fromFuture(last, true).onErrorComplete().flatMap(this::close);
+                    : Mono.fromFuture(last, true).onErrorComplete().flatMap(this::retire);
         });
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.sql.internal;
 
-import java.lang.reflect.InvocationHandler;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -25,6 +24,7 @@ import reactor.util.Loggers;
  *     also works behind a wrapper or a router.
  * <tr><td>Tomcat<td>Its entry is marked as discarded.
  * <tr><td>DBCP2<td>It asks the driver at the return.
+ * <tr><td>MariaDB's driver<td>It gets the event of a broken connection.
  * <tr><td>any other<td>It sees the abort, the failed statement and the closed driver, and a warning names it.
  * </table>
  */
@@ -74,35 +74,25 @@ public final class JdbcConnections {
             Connection driver = ofDriver(handle);
             Optional<Object> ofTomcat = unwrap(handle, visible(TOMCAT, handle.getClass()));
             boolean isDbcp = unwrap(handle, visible(DBCP, handle.getClass())).isPresent();
+            JdbcDrivers.reportAsBroken(driver);
             quietly(() -> handle.abort(Runnable::run));
-            quietly(() -> closeForGood(driver));
+            quietly(() -> JdbcDrivers.closeForGood(driver));
             if (ofTomcat.isPresent()) {
                 Object entry = ofTomcat.get();
                 entry.getClass().getMethod("setDiscarded", boolean.class).invoke(entry, true);
-            } else if (!isDbcp && driver != handle) {
+                return;
+            }
+            boolean asksDriver = isDbcp || driver == handle;
+            if (!asksDriver) {
                 quietly(() -> failStatement(handle));
-                if (!isHikari(pool, handle) || !handle.isClosed()) {
-                    warnOnce(pool);
-                }
+            }
+            if (!handle.isClosed() || !(asksDriver || isHikari(pool, handle))) {
+                warnOnce(pool);
             }
         } catch (SQLException | ReflectiveOperationException | RuntimeException e) {
             LOG.debug("Could not evict a connection", e);
             quietly(() -> handle.abort(Runnable::run));
             warnOnce(pool);
-        }
-    }
-
-    /** Connector/J with failover reconnects unless the close passes its own proxy, which a wrapper can unwrap too. */
-    private static void closeForGood(Connection driver) throws SQLException {
-        if (DriverMembers.call(driver.getClass(), driver, "getThisAsProxy").orElse(null)
-                instanceof InvocationHandler failover) {
-            try {
-                failover.invoke(driver, Connection.class.getMethod("close"), null);
-            } catch (Throwable e) {
-                throw new SQLException("the driver's proxy did not close", e);
-            }
-        } else {
-            driver.close();
         }
     }
 

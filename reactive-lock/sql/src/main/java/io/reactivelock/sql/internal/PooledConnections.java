@@ -52,6 +52,7 @@ public final class PooledConnections {
         return Mono.create(sink -> {
             Context context = Context.of(sink.contextView());
             Connection bare = bare(connection);
+            neverReuse(bare);
             Runnable done = sink::success;
             close(
                     bare,
@@ -59,6 +60,23 @@ public final class PooledConnections {
                     context,
                     bare == connection ? done : () -> close(connection, timeouts, context, done));
         });
+    }
+
+    /** Keeps the session of a {@link DedicatedConnection} from every later borrower, even after an orderly close. */
+    public static void neverReuse(Connection connection) {
+        if (bare(connection) instanceof BridgedConnection bridged) {
+            bridged.markUnusable();
+        }
+    }
+
+    /**
+     * Ends the use of a healthy connection whose session the library has changed. A JDBC session is restored, because it
+     * may belong to the application's pool. Any other is discarded.
+     */
+    static Mono<Void> retire(Connection connection, ReplyTimeouts timeouts) {
+        return connection instanceof BridgedConnection
+                ? Mono.create(sink -> close(connection, timeouts, Context.of(sink.contextView()), sink::success))
+                : discard(connection, timeouts);
     }
 
     /** Ends the session, so the server rolls back its transaction. The pool drops the connection on its return. */

@@ -1,0 +1,157 @@
+package io.reactivelock.jdbc;
+
+import static io.reactivelock.jdbc.Store.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.util.Credentials;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.testkit.LockBackendContract;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** A backend returns a connection to the application's pool as it has borrowed it, or evicts it. (G10) */
+abstract class PoolsContract {
+    final Store store;
+
+    private final String setUp;
+    private final String settings;
+
+    /**
+     * @param setUp gives a session a setting that the backend changes
+     * @param settings a query for the id of a session, and for all that a backend could leave in it
+     */
+    PoolsContract(Store store, String setUp, String settings) {
+        this.store = store;
+        this.setUp = setUp;
+        this.settings = settings;
+    }
+
+    /** Returns the backend in a form that needs to end none of its sessions. */
+    JdbcLockBackend withoutEvictions(JdbcLockBackend backend) {
+        return backend;
+    }
+
+    @Test
+    void returnsEachSessionOfAnUnknownPoolAsItWas() throws SQLException {
+        List<Connection> sessions = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            Connection session = store.connect();
+            try (Statement statement = session.createStatement()) {
+                statement.execute(setUp);
+            }
+            session.setAutoCommit(false);
+            session.setNetworkTimeout(Runnable::run, 777_000);
+            sessions.add(session);
+        }
+        try (StubbornPool pool = new StubbornPool(sessions)) {
+            List<String> before = describe(sessions);
+            JdbcLockBackend backend = withoutEvictions(store.backend(pool.dataSource()));
+
+            backend.createSchema().block(PATIENCE);
+            handOverAndClose(backend);
+
+            await(pool::hasAllBack);
+            assertThat(describe(sessions)).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void leavesNoDeadOrMarkedSessionInTomcatsPool() throws SQLException {
+        HikariDataSource login = store.pool();
+        var pool = new org.apache.tomcat.jdbc.pool.DataSource();
+        pool.setUrl(login.getJdbcUrl());
+        pool.setUsername(login.getUsername());
+        pool.setPassword(login.getPassword());
+        pool.setInitialSize(0);
+        try {
+            JdbcLockBackend backend = store.backend(pool);
+            backend.createSchema().block(PATIENCE);
+            handOverAndClose(backend);
+            await(() -> pool.getActive() == 0);
+
+            List<Connection> idle = new ArrayList<>();
+            while (pool.getIdle() > 0) {
+                idle.add(pool.getConnection());
+            }
+            try (Connection fresh = store.connect()) {
+                String untouched = ask(fresh).split(" ", 2)[1];
+                assertThat(idle)
+                        .isNotEmpty()
+                        .allSatisfy(session -> assertThat(ask(session)).endsWith(" " + untouched));
+            }
+        } finally {
+            pool.close(true);
+        }
+    }
+
+    @Test
+    void logsInWithTheCredentialsThatHikariAsksFor() {
+        HikariDataSource valid = store.pool();
+        try (HikariDataSource rotating = new HikariDataSource() {
+            @Override
+            public Credentials getCredentials() {
+                return valid.getCredentials();
+            }
+        }) {
+            rotating.setJdbcUrl(valid.getJdbcUrl());
+            rotating.setUsername("expired");
+            rotating.setMaximumPoolSize(1);
+
+            handOverAndClose(store.backend(rotating));
+        }
+    }
+
+    /** Uses each kind of session: for calls, for renewals and for signals. */
+    static void handOverAndClose(JdbcLockBackend backend) {
+        LockClient holders = LockClient.create(backend);
+        LockRequest request = LockRequest.of(LockBackendContract.newName())
+                .leaseTime(PATIENCE)
+                .waitTime(PATIENCE);
+        backend.connect().block(PATIENCE);
+        backend.waitQueue().orElseThrow().signals().blockFirst(PATIENCE);
+        Lease first = holders.acquire(request).block(PATIENCE);
+        CompletableFuture<Lease> waiter = holders.acquire(request).toFuture();
+        first.release().block(PATIENCE);
+
+        assertThat(Mono.fromFuture(waiter).block(PATIENCE).token().value())
+                .isGreaterThan(first.token().value());
+        holders.close().then(backend.close()).block(PATIENCE);
+    }
+
+    private List<String> describe(List<Connection> sessions) throws SQLException {
+        List<String> descriptions = new ArrayList<>();
+        for (Connection session : sessions) {
+            descriptions.add(ask(session) + " " + session.getAutoCommit() + " " + session.getNetworkTimeout());
+            session.rollback();
+        }
+        return descriptions;
+    }
+
+    private String ask(Connection session) throws SQLException {
+        try (Statement statement = session.createStatement();
+                ResultSet rows = statement.executeQuery(settings)) {
+            rows.next();
+            return rows.getString(1);
+        }
+    }
+
+    private static void await(BooleanSupplier condition) {
+        Flux.interval(Duration.ofMillis(10))
+                .onBackpressureDrop()
+                .filter(tick -> condition.getAsBoolean())
+                .blockFirst(PATIENCE);
+    }
+}
