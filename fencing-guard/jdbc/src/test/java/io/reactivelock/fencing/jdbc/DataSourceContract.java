@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import static org.assertj.core.api.Assertions.catchThrowable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import io.reactivelock.fencing.FencingGuardObserver;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
@@ -65,6 +68,7 @@ abstract class DataSourceContract {
     final LockClient locks = LockClient.create(store);
     final BlockingLockClient blocking = BlockingLockClient.create(locks);
 
+    private final List<String> endedSessions = new CopyOnWriteArrayList<>();
     private final Driver driver;
     private final List<AutoCloseable> opened = new ArrayList<>();
 
@@ -108,7 +112,7 @@ abstract class DataSourceContract {
         assertThat(Thread.interrupted()).isFalse();
     }
 
-    private void use(String host, int port, int size, boolean autoCommit) {
+    void use(String host, int port, int size, boolean autoCommit) {
         pool = Driver.pool(driver.connections(database, host, port, Map.of()), size, autoCommit);
         opened.add(pool);
         guard = JdbcFencingGuard.create(pool, PATIENT);
@@ -128,9 +132,17 @@ abstract class DataSourceContract {
 
     /** Advances as a successor would, while the holder still trusts its lease, as after a pause. */
     void overtake(Lease lease) {
-        R2dbcFencingGuard.create(database.sessions(database.host(), database.port(), Map.of()), PATIENT)
-                .advance(lease.name(), Database.token(lease.token().value() + 1))
-                .block(PATIENCE);
+        successor().advance(lease.name(), Database.token(lease.token().value() + 1)).block(PATIENCE);
+    }
+
+    private R2dbcFencingGuard successor() {
+        return R2dbcFencingGuard.create(
+                database.sessions(database.host(), database.port(), Map.of()), PATIENT.observer(new FencingGuardObserver() {
+                    @Override
+                    public void sessionEnded(String name, long session) {
+                        endedSessions.add(name + " " + session);
+                    }
+                }));
     }
 
     void read() {
@@ -138,7 +150,7 @@ abstract class DataSourceContract {
                 .isOne();
     }
 
-    private void add(Connection connection) throws SQLException {
+    void add(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.executeUpdate(Writer.sql(resource));
         }
@@ -248,8 +260,6 @@ abstract class DataSourceContract {
                 add(connection);
                 assertThatThrownBy(() -> blocking.runWithLock(request.name(resource + "+"), inner -> add(connection)))
                         .hasMessageContaining("began before the lock");
-                assertThatThrownBy(() -> connection.createStatement().execute("COMMIT"))
-                        .hasMessageContaining("methods of the connection");
                 connection.commit();
             });
         }
@@ -406,59 +416,148 @@ abstract class DataSourceContract {
     }
 
     @Test
-    void theServerEndsTheTransactionOfAHolderThatHangsBeyondItsLease() throws Exception { // E13
-        Lease lease = locks.acquire(request).blockOptional(PATIENCE).orElseThrow();
-        Lease brief = remaining(lease, Duration.ofSeconds(1));
-        CountDownLatch written = new CountDownLatch(1);
-        CountDownLatch resumed = new CountDownLatch(1);
-        Future<String> result =
-                Threads.PLATFORM.start(() -> blocking.withoutInterruptOnLoss().withLease(brief, same -> {
+    void theNextHolderEndsAPausedTransactionAndReportsThat() { // E13
+        use(database.host(), database.port(), 1, true);
+        Long session = new JdbcTemplate(pool).queryForObject(database.sessionId(), Long.class);
+
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
                     try (Connection connection = fenced.getConnection()) {
                         connection.setAutoCommit(false);
                         add(connection);
-                        written.countDown();
-                        resumed.await();
+                        overtake(lease);
+                        database.execute(Writer.sql(resource)); // would wait for the holder's row lock
                         connection.commit();
-                        return "sold";
                     }
-                }));
-        written.await();
-        lose(lease);
+                }))
+                .isInstanceOf(StaleTokenException.class);
 
-        Writer.AUTO_COMMIT.add(pool, resource); // waits for the holder's row lock
-        resumed.countDown();
-
-        assertThatThrownBy(result::get).cause().isInstanceOf(LeaseLostException.class);
         assertThat(amount()).isOne();
+        assertThat(endedSessions).containsExactly(resource + " " + session);
     }
 
     @Test
-    void aLiveHolderSendsKeepAlives() throws Exception { // E13
-        TcpProxy proxy = useProxy();
-        Lease lease = locks.acquire(request).blockOptional(PATIENCE).orElseThrow();
-        blocking.withLease(remaining(lease, Duration.ofSeconds(9)), same -> {
+    void theNextHolderEndsNoSessionWhoseTransactionIsOver() throws SQLException { // E13
+        try (Connection connection = fenced.getConnection()) {
+            blocking.runWithLock(request, lease -> {
+                add(connection);
+                connection.setAutoCommit(false);
+                add(connection);
+                connection.commit();
+                add(connection);
+                connection.createStatement().execute("ROLLBACK");
+                overtake(lease);
+            });
+
+            assertThat(connection.createStatement().execute("SELECT 1")).isTrue();
+        }
+        assertThat(endedSessions).isEmpty();
+    }
+
+    @Test
+    void theHoldersOwnAdvanceEndsNoSession() throws SQLException { // E13
+        blocking.runWithLock(request, lease -> {
             try (Connection connection = fenced.getConnection()) {
                 connection.setAutoCommit(false);
                 add(connection);
-                proxy.whenReplyBytes(proxy.replyBytes() + 1).block(PATIENCE);
+                successor().advance(resource, lease.token()).block(PATIENCE);
                 connection.commit();
-                return "sold";
             }
         });
 
         assertThat(amount()).isOne();
+        assertThat(endedSessions).isEmpty();
     }
 
-    /** Returns a lease that claims to expire soon, and still ends only when the test says so. */
-    private static Lease remaining(Lease lease, Duration time) {
-        return (Lease) Proxy.newProxyInstance(
-                Lease.class.getClassLoader(), new Class<?>[] {Lease.class}, (self, method, arguments) -> {
-                    if (method.isDefault()) {
-                        return InvocationHandler.invokeDefault(self, method, arguments);
+    @Test
+    void aRevocationEndsAPausedTransaction() { // E13, O4
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        add(connection);
+                        successor().fenceOff(resource, lease.token().value()).block(PATIENCE);
+                        connection.commit();
                     }
-                    boolean isClaim = method.getName().equals("remaining") && lease.isValid();
-                    return isClaim ? time : method.invoke(lease, arguments);
-                });
+                }))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(amount()).isZero();
+        assertThat(endedSessions).hasSize(1);
+    }
+
+    @Test
+    void aTransactionCommitsInsideTheHoldersOwnWrite() throws SQLException { // W3
+        blocking.runWithLock(request, lease -> guard.write(resource, lease.token(), outer -> {
+            Writer.TRANSACTION.add(fenced, resource);
+            return true;
+        }));
+
+        assertThat(amount()).isOne();
+    }
+
+    /** Creates a procedure that adds one, commits, runs a statement, and adds and commits again. */
+    String committingProcedure(String between) {
+        String name = "p_" + UUID.randomUUID().toString().replace("-", "");
+        String body = "BEGIN " + Writer.sql(resource) + "; COMMIT; " + between + "; " + Writer.sql(resource) + "; COMMIT; END";
+        database.execute("CREATE PROCEDURE " + name + "() " + (driver == Driver.POSTGRESQL ? "LANGUAGE plpgsql AS $$" + body + "$$" : body));
+        return "CALL " + name + "()";
+    }
+
+    String sleepInProcedure(int seconds) {
+        return database.sleep(seconds).replace("SELECT", driver == Driver.POSTGRESQL ? "PERFORM" : "DO");
+    }
+
+    @Test
+    void aProcedureCommitsOnlyUnderAValidLease() { // E23
+        String call = committingProcedure(sleepInProcedure(0));
+
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    new JdbcTemplate(fenced).execute(call);
+                    overtake(lease);
+                    new JdbcTemplate(fenced).execute(call);
+                }))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(amount()).isEqualTo(2);
+        assertThat(endedSessions).isEmpty();
+    }
+
+    /** Starts a holder whose procedure sleeps between its commits, and returns its lease after the first commit. */
+    Lease sleepingProcedure(CompletableFuture<Throwable> failure) throws Exception {
+        String call = committingProcedure(sleepInProcedure(600));
+        CompletableFuture<Lease> holder = new CompletableFuture<>();
+        Future<Boolean> unused = Threads.PLATFORM.start(() -> failure.complete(catchThrowable(() -> blocking.runWithLock(request, lease -> {
+            holder.complete(lease);
+            new JdbcTemplate(fenced).execute(call);
+        }))));
+        database.await("SELECT amount FROM balance WHERE resource = '" + resource + "'", 1);
+        return holder.get();
+    }
+
+    @Test
+    void theNextHolderEndsAProcedureBetweenItsCommits() throws Exception { // E23
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+        overtake(sleepingProcedure(failure));
+
+        assertThat(failure.get())
+                .isInstanceOfSatisfying(FencingGuardException.class, e -> assertThat(e.isOutcomeUnknown()).isTrue());
+        assertThat(amount()).isOne();
+        assertThat(endedSessions).hasSize(1);
+    }
+
+    @Test
+    void aConnectionInAnotherSchemaStillReachesTheFence() throws SQLException { // W3
+        use(database.host(), database.port(), 1, true);
+        guard.verifySchema();
+        try (Connection stray = pool.getConnection()) {
+            stray.createStatement().execute(driver == Driver.POSTGRESQL ? "SET search_path = pg_catalog" : "USE information_schema");
+        }
+        FencingToken token = Database.token(7);
+
+        guard.advance(resource, token).block(PATIENCE);
+
+        assertThat(guard.<String>write(resource, token, connection -> "written")).isEqualTo("written");
+        assertThat(database.highest(resource)).isEqualTo(7);
     }
 
     @Test
@@ -478,6 +577,7 @@ abstract class DataSourceContract {
         database.execute("CREATE TABLE " + table + " (id " + database.textType() + ")");
         JdbcFencingGuard.create(driver.connections(database.owner(), database.host(), database.port(), Map.of()))
                 .enforce(table, "id");
+        database.execute("CREATE VIEW " + table + "_view AS SELECT * FROM " + table);
         String insert = "INSERT INTO " + table + " VALUES ('" + resource + "')";
         JdbcTemplate jdbc = new JdbcTemplate(fenced);
         assertThatThrownBy(() -> jdbc.update(insert)).isInstanceOf(RuntimeException.class);
@@ -488,13 +588,14 @@ abstract class DataSourceContract {
                 outer.setAutoCommit(false);
                 outer.createStatement().execute(insert);
                 Writer.TRANSACTION.add(fenced, resource);
+                jdbc.update(insert.replace(table, table + "_view"));
                 outer.commit();
             }
             overtake(lease);
             assertThatThrownBy(() -> jdbc.update(insert)).hasStackTraceContaining("is stale");
         });
 
-        assertThat(database.number("SELECT count(*) FROM " + table)).isEqualTo(2);
+        assertThat(database.number("SELECT count(*) FROM " + table)).isEqualTo(3);
         assertThat(amount()).isOne();
     }
 

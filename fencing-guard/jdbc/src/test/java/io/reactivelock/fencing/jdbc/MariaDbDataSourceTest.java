@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-class MariaDbDataSourceTest extends DataSourceContract {
+class MariaDbDataSourceTest extends MySqlDataSourceContract {
     @RegisterExtension
     static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
 
@@ -45,6 +45,7 @@ class MariaDbDataSourceTest extends DataSourceContract {
                                 .getThreadId();
                         connection.setAutoCommit(false);
                         PreparedStatement add = connection.prepareStatement(Writer.sql(resource));
+                        connection.createStatement().execute("SELECT 1");
                         database.kill(session);
                         database.awaitEnded(session);
                         overtake(lease);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("nightly")
-class MySqlDataSourceTest extends DataSourceContract {
+class MySqlDataSourceTest extends MySqlDataSourceContract {
     @RegisterExtension
     static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);
 

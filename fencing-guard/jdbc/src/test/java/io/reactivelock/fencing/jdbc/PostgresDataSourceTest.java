@@ -3,6 +3,14 @@ package io.reactivelock.fencing.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.fencing.FencingGuardException;
+import java.io.StringReader;
+import org.postgresql.copy.CopyManager;
+import org.postgresql.PGConnection;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.junit.jupiter.api.extension.ExtendWith;
+import io.reactivelock.testservers.PgBouncerExtension;
+import io.reactivelock.testservers.PgBouncer;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testservers.PostgresExtension;
@@ -51,6 +59,44 @@ class PostgresDataSourceTest extends DataSourceContract {
                     new JdbcTemplate(fenced).execute("VACUUM log");
                 }))
                 .isInstanceOf(StaleTokenException.class);
+    }
+
+    @Test
+    @ExtendWith(PgBouncerExtension.class)
+    void behindAPoolerOnlyAProcedureThatCommitsIsRefused() { // E23
+        String call = committingProcedure(sleepInProcedure(0));
+        try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), shared.schema(), "transaction")) {
+            JdbcTemplate pooled = new JdbcTemplate(JdbcFencingGuard.create(new DriverManagerDataSource(
+                            "jdbc:postgresql://127.0.0.1:" + bouncer.port() + "/" + SERVER.server().database() + "?prepareThreshold=0",
+                            SERVER.server().username(),
+                            SERVER.server().password()))
+                    .dataSource());
+
+            blocking.runWithLock(request, lease -> pooled.execute("DO $$BEGIN " + Writer.sql(resource) + "; END$$"));
+            assertThatThrownBy(() -> blocking.runWithLock(request, lease -> pooled.execute(call)))
+                    .isInstanceOf(FencingGuardException.class)
+                    .hasMessageContaining("HeldLock.unfenced");
+        }
+
+        assertThat(amount()).isOne();
+    }
+
+    @Test
+    void checksACopyThatBeginsTheTransactionItself() { // W3
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        CopyManager copy = connection.unwrap(PGConnection.class).getCopyAPI();
+                        copy.copyIn("COPY log (resource) FROM STDIN", new StringReader(resource));
+                        connection.commit();
+                        copy.copyIn("COPY log (resource) FROM STDIN", new StringReader(resource));
+                        overtake(lease);
+                        connection.commit();
+                    }
+                }))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'")).isOne();
     }
 
     @Test

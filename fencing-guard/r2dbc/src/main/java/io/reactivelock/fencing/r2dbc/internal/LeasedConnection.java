@@ -71,6 +71,12 @@ final class LeasedConnection {
     private volatile boolean isBroken;
 
     /**
+     * Whether a statement has run into a failed entry. After an error of a cursor, r2dbc-postgresql can give each later
+     * reply to the wrong request, so the pool does not get this connection back.
+     */
+    private volatile boolean isSuspect;
+
+    /**
      * @param mayBeAbandoned whether the borrower is a framework that can lose the connection
      */
     LeasedConnection(Connection real, FencedLeases.Chain<Connection> chain, boolean mayBeAbandoned) {
@@ -331,12 +337,17 @@ final class LeasedConnection {
         hasBegun = false;
         isReadOnly = false;
         staysManual = false;
+        isSuspect |= hasFailedEntry();
         isBroken |= current.isUnusable();
         if (isBroken) {
             return Mono.empty();
         }
         current = chain.on(real, notes);
         return turnsManual ? Mono.from(real.setAutoCommit(false)) : Mono.empty();
+    }
+
+    private boolean hasFailedEntry() {
+        return gate().failure() != null && !session().pool().isMySql();
     }
 
     Mono<Void> setAutoCommit(boolean value) {
@@ -365,7 +376,7 @@ final class LeasedConnection {
         Mono<Void> cleaned = turns.run(() ->
                 !isBroken && (hasBegun || isInTransaction()) ? current.rollBack(rollbackOfDriver()) : gate().close());
         return timeouts.limit(cleaned)
-                .then(Mono.fromSupplier(() -> isBroken || current.isUnusable()))
+                .then(Mono.fromSupplier(() -> isBroken || isSuspect || hasFailedEntry() || current.isUnusable()))
                 .onErrorReturn(true)
                 .flatMap(isUnusable -> Mono.create(sink -> PooledConnections.giveBack(
                         real, isUnusable, timeouts, Context.of(sink.contextView()), sink::success)));

@@ -215,16 +215,16 @@ abstract class ByDefaultContract {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void learnsOfATableThatAnotherProcessHasEnforced(boolean inTransaction) {
+    void writesATableThatAnotherProcessHasJustEnforced(boolean inTransaction) {
         String table = "ledger_" + inTransaction;
         Mono<Void> write = insertInto(table);
         Mono<?> call = inTransaction ? bank.inTransaction(account, () -> write) : bank.underLock(account, () -> write);
         create(table).then(call).block(PATIENCE);
+
         ofNextHolder.enforce(table, "account").block(PATIENCE);
 
-        assertThatThrownBy(() -> call.block(PATIENCE)).isInstanceOf(UnfencedWriteException.class);
         call.block(PATIENCE);
-
+        assertThatThrownBy(() -> write.block(PATIENCE)).isInstanceOf(UnfencedWriteException.class);
         assertThat(get(count(table))).isEqualTo(2);
     }
 
@@ -262,10 +262,8 @@ abstract class ByDefaultContract {
     }
 
     @Test
-    void staleHolderStillReads() {
-        assertThat(bank.inTransaction(account, () -> overtake(account).then(count()))
-                        .block(PATIENCE))
-                .isEqualTo(0L);
+    void staleHolderStillReadsOutsideATransaction() {
+        assertThat(bank.underLock(account, () -> overtake(account).then(count())).block(PATIENCE)).isEqualTo(0L);
     }
 
     @Test
@@ -284,26 +282,25 @@ abstract class ByDefaultContract {
     }
 
     @Test
-    void pausedHolderLosesItsRowLocksWithItsLease() {
+    void pausedHolderLosesItsRowLocksToTheNextHolder() {
         book().block(PATIENCE);
         String update = "UPDATE booking SET account = account WHERE account = '" + account + "'";
         ConnectionPool pool = application.getBean(ConnectionPool.class);
         // the holder's transaction outlives its lease, like that of a paused process
         Connection paused = get(guard.withLock(
                         locks,
-                        LockRequest.of(account).leaseTime(Duration.ofSeconds(2)),
+                        LockRequest.of(account),
                         lease -> pool.create()
                                 .delayUntil(connection -> Flux.from(connection.beginTransaction())
                                         .thenMany(Flux.defer(() -> connection
                                                 .createStatement(update)
                                                 .execute()))
-                                        .concatMap(result -> result.getRowsUpdated())))
-                .retry(20));
+                                        .concatMap(result -> result.getRowsUpdated()))));
 
-        client.sql(update).then().block(PATIENCE);
+        bank.underLock(account, () -> client.sql(update).then()).block(PATIENCE);
 
         assertThatThrownBy(() -> Mono.from(paused.commitTransaction()).block(PATIENCE))
-                .isNotNull();
+                .isInstanceOf(StaleTokenException.class);
         Mono.from(paused.close()).block(PATIENCE);
     }
 

@@ -1,0 +1,176 @@
+package io.reactivelock.fencing.jdbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.FencingGuardException;
+import java.util.Map;
+import java.util.List;
+import java.time.Duration;
+import reactor.core.publisher.Mono;
+import io.reactivelock.Lease;
+import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.testservers.MySqlDatabase;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** The entries of a fenced data source that only MySQL and MariaDB have: named locks, and a check of its own. */
+abstract class MySqlDataSourceContract extends DataSourceContract {
+    private final MySqlGuardDatabase mySql;
+
+    MySqlDataSourceContract(MySqlGuardDatabase database, Driver driver) {
+        super(database, driver);
+        this.mySql = database;
+    }
+
+    /** Advances as a user who may not end the holder's sessions. */
+    private Mono<Void> advanceAsAnotherUser(Lease lease) {
+        MySqlDatabase other = mySql.server().newUser(mySql.user(), "SELECT, INSERT, UPDATE, EXECUTE");
+        MySqlGuardDatabase ofOther = new MySqlGuardDatabase(mySql.server(), other, mySql.root(), mySql.url());
+        return R2dbcFencingGuard.create(
+                        ofOther.sessions(mySql.host(), mySql.port(), Map.of()),
+                        FencingGuardOptions.defaults().lockTimeout(Duration.ofSeconds(1)).replyTimeout(PATIENCE))
+                .advance(resource, Database.token(lease.token().value() + 1));
+    }
+
+    /** Returns the advance of the earlier releases, which knows no entries. */
+    private String releasedAdvance(Lease lease) {
+        return "CALL fencing_guard_advance('" + resource + "', " + (lease.token().value() + 1) + ", UNHEX('01'), 1)";
+    }
+
+    @Test
+    void theCheckRejectsATransactionThatAnotherUserMayNotEnd() { // E1, E13
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        add(connection);
+                        advanceAsAnotherUser(lease).block(PATIENCE);
+                        add(connection);
+                        connection.commit();
+                    }
+                }))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(amount()).isZero();
+    }
+
+    @Test
+    void anAdvanceThatMayNotEndAProcedureFailsAndNamesTheRight() throws Exception { // E13
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        Lease lease = sleepingProcedure(failure);
+
+        assertThatThrownBy(() -> advanceAsAnotherUser(lease).block(PATIENCE))
+                .isInstanceOf(FencingGuardException.class)
+                .hasMessageContaining("CONNECTION_ADMIN");
+
+        assertThat(database.highest(resource)).isEqualTo(lease.token().value());
+        overtake(lease);
+        assertThat(failure.get()).isNotNull();
+    }
+
+    @Test
+    void theCheckRejectsEachKindOfCommitAfterAReleasedAdvance() { // E1
+        for (String commit : List.of("COMMIT", "BEGIN", "DROP TABLE IF EXISTS missing", "SET autocommit = 1")) {
+            assertThatThrownBy(() -> blocking.runWithLock(request.name(resource), lease -> {
+                        try (Connection connection = fenced.getConnection()) {
+                            connection.setAutoCommit(false);
+                            add(connection);
+                            database.execute(releasedAdvance(lease));
+                            connection.createStatement().execute(commit);
+                        }
+                    }))
+                    .describedAs(commit)
+                    .isInstanceOf(StaleTokenException.class);
+            blocking.runWithLock(request, skipsTheRivalsToken -> {});
+        }
+
+        assertThat(amount()).isZero();
+    }
+
+    @Test
+    void aCheckInsideTheHoldersOwnWriteKeepsAReleasedAdvanceOut() throws SQLException { // E1
+        String harmless = "p_" + UUID.randomUUID().toString().replace("-", "");
+        database.execute("CREATE PROCEDURE " + harmless + "() DO 0");
+
+        blocking.runWithLock(request, lease -> {
+            try (Connection connection = fenced.getConnection()) {
+                connection.setAutoCommit(false);
+                // the write has the row, so the check before the call can only lock the entry of the index
+                guard.write(resource, lease.token(), outer -> connection.createStatement().execute("CALL " + harmless + "()"));
+
+                assertThatThrownBy(() -> database.execute(releasedAdvance(lease))).hasStackTraceContaining("Lock wait timeout");
+                connection.commit();
+            }
+        });
+    }
+
+    @Test
+    void aTableWithTheTriggerOfAnEarlierReleaseAcceptsTheHolder() { // E17
+        String table = "t_" + UUID.randomUUID().toString().replace("-", "");
+        mySql.root().execute(
+                "CREATE TABLE " + table + " (id VARCHAR(100))",
+                "CREATE TRIGGER fencing_guard_enforce_" + table + " AFTER INSERT ON " + table + " FOR EACH ROW"
+                        + " IF NOT EXISTS (SELECT 1 FROM fencing_guard WHERE resource = NEW.id"
+                        + " AND check_id = @fencing_guard_check AND check_session = CONNECTION_ID())"
+                        + " THEN SIGNAL SQLSTATE 'FG005' SET MYSQL_ERRNO = 31105; END IF");
+        String insert = "INSERT INTO " + table + " VALUES ('" + resource + "')";
+        try {
+            assertThatThrownBy(() -> new JdbcTemplate(fenced).update(insert)).isInstanceOf(RuntimeException.class);
+
+            blocking.runWithLock(request, lease -> new JdbcTemplate(fenced).update(insert));
+
+            assertThat(database.number("SELECT count(*) FROM " + table)).isOne();
+        } finally {
+            database.execute("DROP TABLE " + table);
+        }
+    }
+
+    @Test
+    void refusesToLockTablesAndLeavesThemFree() { // W3
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> new JdbcTemplate(fenced).execute("LOCK TABLES balance WRITE")))
+                .isInstanceOf(FencingGuardException.class)
+                .hasMessageContaining("FOR UPDATE");
+
+        assertThat(amount()).isZero();
+    }
+
+    @Test
+    void aWriteInAutoCommitKeepsItsWarningsAndItsRowCount() throws SQLException { // W3
+        blocking.runWithLock(request, lease -> {
+            try (Connection connection = fenced.getConnection();
+                    Statement statement = connection.createStatement()) {
+                statement.executeUpdate("INSERT IGNORE INTO balance VALUES ('" + resource + "', 0, 0), ('" + resource + "+', 0, 0)");
+
+                assertThat(statement.getWarnings().getErrorCode()).isEqualTo(1062);
+                ResultSet count = statement.executeQuery("SELECT ROW_COUNT()");
+                assertThat(count.next()).isTrue();
+                assertThat(count.getLong("ROW_COUNT()")).isOne();
+            }
+        });
+    }
+
+    @Test
+    void anEntryLeavesTheApplicationsOwnNamedLock() throws SQLException { // E13
+        String isUsed = "SELECT COUNT(IS_USED_LOCK('" + resource + "'))";
+        try (Connection connection = fenced.getConnection()) {
+            blocking.runWithLock(request, lease -> {
+                connection.createStatement().execute("DO GET_LOCK('" + resource + "', 0)");
+                add(connection);
+                overtake(lease);
+            });
+
+            assertThat(database.number(isUsed)).isOne();
+        }
+    }
+}
