@@ -3,9 +3,11 @@ package io.reactivelock.command;
 import io.reactivelock.testservers.EtcdServer;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("TLS to etcd")
+@Tag("full")
 class EtcdTlsTest extends TlsContract {
     private EtcdServer server;
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "flock is part of util-linux")
 @DisplayName("The same scripts under flock and under rlock run")
+@Tag("full")
 class FlockTest {
     /** Counts its TERMs for a while after the first. The first argument sends the signal. */
     private static final String COUNTING_JOB = """

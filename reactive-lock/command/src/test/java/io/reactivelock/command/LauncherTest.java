@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux lets rlock find every process")
 @DisplayName("rlock as a process, started by its launcher")
+@Tag("full")
 class LauncherTest {
     /** Only its session shows that this orphan belongs to the program. */
     private static final String BARE_ORPHAN = "(env -i sleep 300 & echo $! >>pids)\n";

@@ -6,9 +6,11 @@ import io.reactivelock.testservers.MongoReplicaSet;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("TLS to MongoDB")
+@Tag("full")
 class MongoTlsTest extends TlsContract {
     private MongoReplicaSet server;
 

@@ -35,11 +35,13 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 
 /** The commands ls, show, watch, revoke and serve, in this JVM and on a real Redis. */
+@Tag("full")
 class OperatorCommandsTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -9,9 +9,11 @@ import java.sql.DriverManager;
 import java.sql.Statement;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("TLS to PostgreSQL")
+@Tag("full")
 class PostgresTlsTest extends TlsContract {
     private PostgresServer server;
 

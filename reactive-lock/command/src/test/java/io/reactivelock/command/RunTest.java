@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux lets rlock find every process")
 @DisplayName("rlock run, with real programs on Redis")
+@Tag("full")
 class RunTest {
     private final Scene scene;
 

@@ -3,8 +3,10 @@ package io.reactivelock.command;
 import io.reactivelock.testservers.ZooKeeperMember;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 
 @DisplayName("TLS to ZooKeeper")
+@Tag("full")
 class ZooKeeperTlsTest extends TlsContract {
     private ZooKeeperMember server;
 

@@ -4,10 +4,12 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** MariaDB's driver on the default server. */
+@Tag("full")
 class JdbcMariaDbTest extends AllContracts {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

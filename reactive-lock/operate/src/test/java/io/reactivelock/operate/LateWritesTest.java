@@ -51,6 +51,7 @@ import reactor.core.scheduler.Schedulers;
  * Revokes the lock of a holder that keeps writing to PostgreSQL. A write is late if it begins after the release. No
  * successor advances the fence before the last late write, so only the revocation can reject them.
  */
+@Tag("full")
 class LateWritesTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

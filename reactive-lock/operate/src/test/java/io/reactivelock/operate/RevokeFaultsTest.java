@@ -29,11 +29,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Revocations on real servers, with locks in Redis and in PostgreSQL, and the fence in PostgreSQL. */
+@Tag("full")
 class RevokeFaultsTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -208,6 +208,7 @@ class RecipesTest {
     @Nested
     @Tag("real-time")
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("full")
     class OnPostgres implements AllRecipes {
         @RegisterExtension
         static final PostgresExtension POSTGRES = new PostgresExtension();

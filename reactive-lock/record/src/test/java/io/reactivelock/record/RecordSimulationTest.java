@@ -6,12 +6,14 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs one history per seed. {@code -Dreactivelock.seeds=1000000} runs more of them. Each count that must be zero has a
  * control.
  */
+@Tag("full")
 class RecordSimulationTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 500);
     private static final long CONTROL_SEEDS = 50;

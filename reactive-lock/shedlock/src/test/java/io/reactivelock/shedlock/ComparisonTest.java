@@ -49,6 +49,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ParameterizedClass
 @EnumSource
 @DisplayName("ShedLock's JDBC provider and this provider, on one PostgreSQL")
+@Tag("full")
 class ComparisonTest {
     private static Database database;
 

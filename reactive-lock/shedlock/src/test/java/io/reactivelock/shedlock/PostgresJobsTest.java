@@ -46,6 +46,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @DisplayName("ShedLock jobs with their data, and their old locks, in PostgreSQL")
+@Tag("full")
 class PostgresJobsTest {
     private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
             .replyTimeout(PATIENCE.multipliedBy(2))

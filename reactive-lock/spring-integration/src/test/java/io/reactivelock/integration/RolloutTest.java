@@ -42,6 +42,7 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 
 @DisplayName("A LeaseLockRegistry that also takes the lock of Spring's registry")
 @SuppressWarnings("LockNotBeforeTry") // the tests call lock and unlock as separate steps
+@Tag("full")
 class RolloutTest {
     private static Servers servers;
     private static LettuceConnectionFactory redis;

@@ -10,8 +10,10 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("full")
 class PortsTest {
     @Test
     void triesAnotherPortIfTheFirstIsTaken() throws IOException {

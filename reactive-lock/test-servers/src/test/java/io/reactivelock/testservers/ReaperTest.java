@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Mono;
 
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the reaper is a POSIX shell")
+@Tag("full")
 class ReaperTest {
     @Test
     @DisplayName("A server dies with a JVM that is killed, and leaves no directory")

@@ -8,9 +8,11 @@ import io.lettuce.core.api.sync.RedisCommands;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("full")
 class RedisServerTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -33,10 +33,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 @DisplayName("The shop of the example, over HTTP")
+@Tag("full")
 class ShopVerticleTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 

@@ -26,6 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -35,6 +36,7 @@ import reactor.core.scheduler.Schedulers;
  * Cancels of a {@code Uni} that race with grants, on real threads. The test is in the engine's package, because it
  * checks that the engine keeps no state afterwards.
  */
+@Tag("full")
 class MutinyRaceTest {
     private static final int RACES = Integer.getInteger("reactivelock.races", 20_000);
     private static final List<String> NAMES =

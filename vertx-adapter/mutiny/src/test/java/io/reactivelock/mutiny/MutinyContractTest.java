@@ -17,6 +17,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -81,6 +82,7 @@ class MutinyContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("full")
     class OnPolledRedis implements LockCancellationContract {
         private final String prefix = "mutiny-" + UUID.randomUUID();
 

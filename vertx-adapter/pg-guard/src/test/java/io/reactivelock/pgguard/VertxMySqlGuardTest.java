@@ -18,10 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The guard on the default MySQL or MariaDB server. */
+@Tag("full")
 class VertxMySqlGuardTest extends VertxOnMySql {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

@@ -16,10 +16,12 @@ import io.vertx.pgclient.PgBuilder;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.Tuple;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 
+@Tag("full")
 class VertxPoolerTest {
     private static final int CLIENTS = 16;
     private static final String INSERT = "INSERT INTO log (resource) VALUES ($1)";

@@ -13,10 +13,12 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
+@Tag("full")
 class MariaDbDataSourceTest extends DataSourceContract {
     @RegisterExtension
     static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);

@@ -14,8 +14,10 @@ import io.reactivelock.testservers.MongoServer;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class MongoFencingGuardTest implements RecordGuardContract {
     private static MongoClient client;
     private static MongoCollection<Document> collection;

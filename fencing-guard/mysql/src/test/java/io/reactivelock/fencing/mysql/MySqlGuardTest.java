@@ -19,12 +19,14 @@ import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.util.Map;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The guard on the default server with r2dbc-mariadb. */
+@Tag("full")
 class MySqlGuardTest extends R2dbcOnMySql {
     @RegisterExtension
     static final MySqlExtension SERVER = new MySqlExtension();

@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 /** The guard for MySQL in an application that has neither the driver nor the SQL script for PostgreSQL. */
+@Tag("full")
 class WithoutPostgresTest {
     @RegisterExtension
     static final MySqlExtension SERVER = new MySqlExtension();

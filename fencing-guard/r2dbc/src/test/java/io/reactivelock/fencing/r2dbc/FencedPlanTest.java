@@ -15,6 +15,7 @@ import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * The query plans of fenced statements. A fence in the condition is safe if the plan evaluates it once, before the
  * first row. The statement then locks the fence before the user's rows, and writes nothing without that lock.
  */
+@Tag("full")
 class FencedPlanTest {
     private static final PostgresFence FENCE = PostgresFence.create(FencingGuardOptions.defaults());
     private static final FencingToken TOKEN = Database.token(33);

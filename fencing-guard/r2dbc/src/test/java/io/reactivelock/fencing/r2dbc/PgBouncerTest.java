@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.Disposable;
@@ -23,6 +24,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The guard behind PgBouncer. The tests run only if PgBouncer is installed. */
+@Tag("full")
 class PgBouncerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

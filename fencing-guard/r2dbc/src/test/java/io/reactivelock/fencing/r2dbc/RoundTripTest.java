@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class RoundTripTest extends RoundTripContract<Database> {
     RoundTripTest() {
         super(R2dbcSubject.onPostgres(), new Limits(1, 1, 3, 3, 3));

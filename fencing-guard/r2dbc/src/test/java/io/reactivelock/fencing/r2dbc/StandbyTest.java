@@ -10,9 +10,11 @@ import io.reactivelock.testservers.PostgresCopy;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpProxy;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class StandbyTest {
     /** A standby grants advisory locks, but they exclude no other client. */
     @Test

@@ -16,11 +16,13 @@ import io.reactivelock.testservers.RedisCluster;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class RedisGuardClusterTest {
     private static RedisCluster cluster;
     private static RedisClusterClient client;

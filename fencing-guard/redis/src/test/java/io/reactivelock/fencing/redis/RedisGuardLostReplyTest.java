@@ -21,9 +21,11 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGuardRestartContract {
     private RedisServer server;
     private TcpProxy proxy;

@@ -16,12 +16,14 @@ import io.reactivelock.testservers.OptionalServerExtension;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Runs where {@code -Dreactivelock.sqlserver=r2dbc:mssql://user:password@host/database} names a server. */
+@Tag("full")
 class SqlServerFencingGuardTest implements RecordGuardContract {
     @RegisterExtension
     static final OptionalServerExtension SQL_SERVER = new OptionalServerExtension(OptionalServer.SQL_SERVER);

@@ -28,12 +28,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 @DisplayName("The guard, with the real driver on scripted replies,")
+@Tag("full")
 class SqlServerGuardRepliesTest {
     private static final String SELL = "UPDATE stock SET units = units - 1";
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -7,12 +7,14 @@ import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testservers.EtcdExtension;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on etcd. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class EtcdClientContractTest implements LockCancellationContract, LockQueueContract {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();

@@ -16,11 +16,13 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** The client deletes an entry when its lease time ends, while its etcd lease and its user key still exist. */
+@Tag("full")
 class EtcdExpiryTest {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();

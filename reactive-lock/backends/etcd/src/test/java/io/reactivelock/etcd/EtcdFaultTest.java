@@ -36,6 +36,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +48,7 @@ import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
 
 /** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
+@Tag("full")
 class EtcdFaultTest implements NetworkFaultContract {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();

@@ -35,11 +35,13 @@ import io.reactivelock.testservers.EtcdExtension;
 import io.reactivelock.testservers.EtcdServer;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 /** Servers that are full, have users, or speak TLS. */
+@Tag("full")
 class EtcdServerLimitsTest {
     @RegisterExtension
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();

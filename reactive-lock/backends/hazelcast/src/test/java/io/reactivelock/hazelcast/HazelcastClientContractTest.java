@@ -6,11 +6,13 @@ import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testservers.HazelcastCluster;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on Hazelcast. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class HazelcastClientContractTest implements LockCancellationContract {
     private static HazelcastInstance client;
 

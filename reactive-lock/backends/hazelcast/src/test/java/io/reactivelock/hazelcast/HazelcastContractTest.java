@@ -11,11 +11,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the backend's contracts on a client, with a member as the second backend if one runs in this JVM. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class HazelcastContractTest implements ForeignEntryContract, LockDirectoryContract {
     private static HazelcastInstance client;
     private static HazelcastLockBackend backend;

@@ -19,11 +19,13 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.HazelcastCluster;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /** Tests members that die, and members without a CP subsystem. */
+@Tag("full")
 class HazelcastMembersTest {
     @Test
     @DisplayName("D1: a lock stays held when a member is killed; without a majority, the error names the remedy")

@@ -26,10 +26,12 @@ import org.bson.BsonString;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** Uses a client that is configured to read from and write to one member only. */
+@Tag("full")
 class MongoRecordStoreTest implements RecordStoreContract {
     private static final BsonString MAJORITY = new BsonString("majority");
 

@@ -12,10 +12,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The session that a KILL of the library can reach. */
+@Tag("full")
 class MySqlAddressTest {
     /** The form that ProxySQL answers itself, for the session with that id of its own. */
     private static final String INTERCEPTED = "(?i)KILL\\s+(CONNECTION |QUERY |)\\s*\\d+\\s*";

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.core.publisher.Flux;
 
 /** Runs the client's contracts on the default server, with and without rings. */
+@Tag("full")
 class MySqlClientContractTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

@@ -1,8 +1,10 @@
 package io.reactivelock.mysql;
 
 import io.reactivelock.testservers.MySqlExtension;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("full")
 class MySqlContractTest extends MySqlBackendContract {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

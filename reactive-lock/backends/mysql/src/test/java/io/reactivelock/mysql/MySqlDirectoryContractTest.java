@@ -8,12 +8,14 @@ import io.reactivelock.testservers.MySqlExtension;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The contracts of the directory of locks, and of notes. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class MySqlDirectoryContractTest implements LockNotesContract, LockListingContract, DirectoryQueueContract {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

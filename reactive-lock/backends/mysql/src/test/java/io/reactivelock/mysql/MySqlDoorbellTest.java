@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** The delivery of signals, and the statements that a ring can reach. */
+@Tag("full")
 class MySqlDoorbellTest {
     private static final String SLEEPING =
             "SELECT id FROM information_schema.processlist WHERE db = DATABASE() AND " + MySqlFixture.ASLEEP;

@@ -37,6 +37,7 @@ import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
 /** The rows that the listener reads, and its warning. */
+@Tag("full")
 class MySqlListenerTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

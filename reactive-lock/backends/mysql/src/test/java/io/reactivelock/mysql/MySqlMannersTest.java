@@ -37,6 +37,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** The load that a client puts on a shared server, and the settings that it finds there. */
+@Tag("full")
 class MySqlMannersTest {
     /** Longer than every pause of a listener. */
     private static final Duration SILENCE = DoorbellCalls.SLEEP.multipliedBy(2);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Lost replies, a restart and a backup, on servers of this class. */
+@Tag("full")
 class MySqlOutcomesTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the contracts of permits, and the contracts of locks on a single permit with a limit of one. */
+@Tag("full")
 class MySqlPermitsTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

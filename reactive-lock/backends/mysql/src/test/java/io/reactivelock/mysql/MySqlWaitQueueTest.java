@@ -26,12 +26,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
 /** The behaviour of the queue and the renewals beyond the contracts. */
+@Tag("full")
 class MySqlWaitQueueTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

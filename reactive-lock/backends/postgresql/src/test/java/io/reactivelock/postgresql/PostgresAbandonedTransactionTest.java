@@ -14,11 +14,13 @@ import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.TcpProxy;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class PostgresAbandonedTransactionTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

@@ -21,10 +21,12 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Tests lost replies, a restart and a backup on a server that only this class uses. */
+@Tag("full")
 class PostgresOutcomesTest implements LostReplyContract, RestartContract, LockedTablesContract {
     private static PostgresServer server;
 

@@ -18,6 +18,7 @@ import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.Disposable;
@@ -28,6 +29,7 @@ import reactor.core.publisher.Mono;
  * Runs behind PgBouncer in transaction mode, where each transaction may get another session and none receives
  * notifications.
  */
+@Tag("full")
 class PostgresPoolerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

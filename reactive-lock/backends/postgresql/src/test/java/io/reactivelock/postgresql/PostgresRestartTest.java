@@ -19,11 +19,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** An instance starts and installs the schema while other clients use the locks. */
+@Tag("full")
 class PostgresRestartTest {
     private final PostgresFixture fixture = new PostgresFixture(PostgresServer.shared());
 

@@ -23,12 +23,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The statements of a call. Each test starts after the client has taken and released the lock "a". */
+@Tag("full")
 class PostgresStatementsTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

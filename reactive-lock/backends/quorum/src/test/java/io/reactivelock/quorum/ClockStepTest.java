@@ -19,10 +19,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.scheduler.Schedulers;
 
 /** The counter-example of Martin Kleppmann's "How to do distributed locking", with three servers. */
+@Tag("full")
 class ClockStepTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest REQUEST =

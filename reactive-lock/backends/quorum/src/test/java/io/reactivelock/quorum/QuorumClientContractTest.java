@@ -8,11 +8,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on three Redis servers, of which one is dead. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class QuorumClientContractTest implements LockClientContract, LockCancellationContract {
     private static List<RedisServer> servers = List.of();
 

@@ -9,8 +9,10 @@ import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /** Uses three databases of one Redis, so that all of the client's connections pass through one proxy. */
+@Tag("full")
 class QuorumKilledClientTest implements KilledClientContract {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

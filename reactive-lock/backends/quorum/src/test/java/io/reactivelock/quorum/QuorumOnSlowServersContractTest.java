@@ -10,11 +10,13 @@ import io.reactivelock.testkit.LockFault;
 import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Runs the client's contracts on three servers. One is dead, and one answers its first request late, as on an
  * overloaded machine.
  */
+@Tag("full")
 class QuorumOnSlowServersContractTest implements LockClientContract, LockCancellationContract {
     private final SimulatedServers servers = new SimulatedServers(3);
 

@@ -38,12 +38,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.publisher.Mono;
 
 /** The permissions in docs/stores/redis.md are sufficient, and each is needed. The server's ACL log shows refusals. */
+@Tag("full")
 class RedisAclTest {
     /** Optional commands: Lettuce's handshake, the PING after a silence, and INFO for the eviction warning. */
     private static final Set<String> OPTIONAL = Set.of("hello", "client", "info", "ping");

@@ -8,11 +8,13 @@ import io.reactivelock.testservers.RedisExtension;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The contracts on a backend that takes each lock in both key formats. */
+@Tag("full")
 class RedisBridgeContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -21,12 +21,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** More callers than permits, which they release at once. */
+@Tag("full")
 class RedisBusyPermitsTest {
     private static final RedisScript SCRIPT = RedisScript.load("permits.lua");
     private static final int LIMIT = 8;

@@ -27,12 +27,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** The Cluster permissions in docs/stores/redis.md are sufficient, also while slots move, and each is needed. */
+@Tag("full")
 class RedisClusterAclTest {
     private static final LockRequest REQUEST =
             LockRequest.of("a").renewalInterval(Duration.ofMillis(50)).waitTime(PATIENCE);

@@ -43,6 +43,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -52,6 +53,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** The same scripts on a Cluster of three masters. */
+@Tag("full")
 class RedisClusterLocksTest {
     private static RedisCluster cluster;
     private static RedisClusterClient client;

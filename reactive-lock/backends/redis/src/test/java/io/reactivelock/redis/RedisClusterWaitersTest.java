@@ -50,6 +50,7 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** On a Cluster: a client has so many waiters that the first of each queue is quiet. */
+@Tag("full")
 class RedisClusterWaitersTest {
     /** Outlasts every test, so that neither the end of a lease nor a stretched check explains a turn. */
     private static final Duration LONG = Duration.ofHours(1);

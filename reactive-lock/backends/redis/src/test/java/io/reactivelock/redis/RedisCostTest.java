@@ -21,11 +21,13 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
 /** Counts the commands of each operation, on a dedicated server. */
+@Tag("full")
 class RedisCostTest {
     /** Longer than a test takes, so that no waiter counts as dead. */
     private static final Duration SILENCE = Duration.ofMinutes(1);

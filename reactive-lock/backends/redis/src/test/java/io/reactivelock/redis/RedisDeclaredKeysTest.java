@@ -34,10 +34,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
 /** Compares the keys that each script call declares with the keys that MONITOR shows it to use. */
+@Tag("full")
 class RedisDeclaredKeysTest {
     private static final Pattern WORD = Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"");
     private static final Duration LONG = Duration.ofMinutes(10);

@@ -40,6 +40,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,6 +50,7 @@ import reactor.test.StepVerifier;
 import reactor.util.retry.Retry;
 
 /** A4, A7: how failures are classified. */
+@Tag("full")
 class RedisErrorsTest {
     @ParameterizedTest
     @CsvSource(

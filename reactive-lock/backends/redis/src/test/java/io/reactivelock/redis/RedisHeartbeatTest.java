@@ -19,11 +19,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.test.StepVerifier;
 
 /** Any client's heartbeat passes locks on to waiters that send no attempts. */
+@Tag("full")
 class RedisHeartbeatTest {
     private static final Duration SHORT = Duration.ofMillis(10);
     private static final Duration SILENCE = Duration.ofMinutes(1);

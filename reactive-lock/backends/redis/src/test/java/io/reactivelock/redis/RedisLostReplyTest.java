@@ -12,7 +12,9 @@ import io.reactivelock.testservers.TcpProxy;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
+@Tag("full")
 class RedisLostReplyTest implements LostReplyContract, RestartContract {
     private RedisServer server;
     private RedisFixture fixture;

@@ -23,12 +23,14 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /** Messages name the event, the lock, the server and a remedy. They never contain a password. */
+@Tag("full")
 class RedisMessagesTest {
     private static final String SECRET = "topsecret";
 

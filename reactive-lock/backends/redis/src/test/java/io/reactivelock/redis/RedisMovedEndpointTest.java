@@ -12,6 +12,7 @@ import io.reactivelock.testservers.TcpProxy;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -19,6 +20,7 @@ import reactor.test.StepVerifier;
 
 /** A master and its replica behind one address. The tests mostly wait, so they run at the same time. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class RedisMovedEndpointTest implements MovedEndpointContract {
     @Override
     public Deployment deploy(OldServer old) {

@@ -21,11 +21,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.test.StepVerifier;
 
 /** The options of a {@code RedisURI} apply to all connections, with the backend's own client and with the user's. */
+@Tag("full")
 class RedisOptionsTest {
     private final List<RedisClient> clients = new ArrayList<>();
     private RedisServer server;

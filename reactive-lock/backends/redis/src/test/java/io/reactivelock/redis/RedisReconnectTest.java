@@ -30,10 +30,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** G10: the connections have broken, and Lettuce's back-off outlasts the test, as after a long outage. */
+@Tag("full")
 class RedisReconnectTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

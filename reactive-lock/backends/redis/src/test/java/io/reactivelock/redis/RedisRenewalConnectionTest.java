@@ -30,6 +30,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -37,6 +38,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** B8: renewals depend neither on the command connection nor on the thread that delivers leases. */
+@Tag("full")
 class RedisRenewalConnectionTest {
     private static final LockRequest REQUEST = LockRequest.of("slow")
             .leaseTime(Duration.ofSeconds(20))

@@ -39,6 +39,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -46,6 +47,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** D10: grants that count only when replicas have them. */
+@Tag("full")
 class RedisReplicasTest {
     private RedisServer master;
     private RedisServer replica;

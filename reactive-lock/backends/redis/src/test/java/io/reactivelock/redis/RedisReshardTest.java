@@ -41,6 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,6 +49,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
 /** On a Cluster: the slot of a lock moves to another node, and the clients have to find it there. */
+@Tag("full")
 class RedisReshardTest {
     private static RedisCluster cluster;
     private static RedisClusterClient client;

@@ -25,10 +25,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
 /** {@code rediss://} on a server with a self-signed certificate. */
+@Tag("full")
 class RedisTlsTest {
     /** Allows for three handshakes in a row, the first of them in a cold JVM. */
     private static final Duration HANDSHAKES = Duration.ofMinutes(1);

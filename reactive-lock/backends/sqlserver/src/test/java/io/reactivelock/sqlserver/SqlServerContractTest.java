@@ -10,6 +10,7 @@ import io.reactivelock.testservers.OptionalServerExtension;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -17,6 +18,7 @@ import reactor.core.publisher.Mono;
 
 /** Runs if {@code -Dreactivelock.sqlserver=r2dbc:mssql://user:password@host/database} names a server. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class SqlServerContractTest implements LockListingContract {
     @RegisterExtension
     static final OptionalServerExtension SQL_SERVER = new OptionalServerExtension(OptionalServer.SQL_SERVER);

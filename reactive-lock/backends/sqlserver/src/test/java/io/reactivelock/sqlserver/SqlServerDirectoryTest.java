@@ -24,10 +24,12 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 @DisplayName("The directory, with the real driver on scripted replies,")
+@Tag("full")
 class SqlServerDirectoryTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final long SECOND = 1_000_000;

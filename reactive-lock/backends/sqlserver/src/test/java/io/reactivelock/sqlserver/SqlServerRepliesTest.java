@@ -25,11 +25,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 @DisplayName("The backend, with the real driver on scripted replies,")
+@Tag("full")
 class SqlServerRepliesTest implements MovedEndpointContract {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

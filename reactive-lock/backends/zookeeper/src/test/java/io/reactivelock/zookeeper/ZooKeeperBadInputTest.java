@@ -21,12 +21,14 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Each test expects an error, and then checks that no session, watch, node or thread is left. */
 @DisplayName("G7: bad input leaks no resource")
 @Isolated("it counts the threads of the JVM")
+@Tag("full")
 class ZooKeeperBadInputTest {
     private static final Set<String> COUNTED =
             Set.of("zk_global_sessions", "zk_watch_count", "zk_znode_count", "zk_ephemerals_count");

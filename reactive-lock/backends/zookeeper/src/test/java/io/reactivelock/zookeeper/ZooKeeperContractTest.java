@@ -26,6 +26,7 @@ import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.util.retry.Retry;
 
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class ZooKeeperContractTest
         implements WaitQueueContract,
                 ForeignEntryContract,

@@ -31,9 +31,11 @@ import org.apache.zookeeper.client.ZKClientConfig;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests chroots, permissions, TLS, and a server that deletes empty containers. */
+@Tag("full")
 class ZooKeeperEnvironmentTest {
     private static final String CONTAINER_CHECK_INTERVAL = "znode.container.checkIntervalMs";
 

@@ -37,12 +37,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Counts the requests that the backend sends or combines. Each test has a chroot, which shows in a multi's reply. */
+@Tag("full")
 class ZooKeeperRequestsTest {
     private static final String NAME = "lock";
     private static final Duration SESSION = Duration.ofMinutes(20);

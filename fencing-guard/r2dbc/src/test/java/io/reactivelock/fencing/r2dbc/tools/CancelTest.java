@@ -7,11 +7,13 @@ import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class CancelTest extends CancelContract {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

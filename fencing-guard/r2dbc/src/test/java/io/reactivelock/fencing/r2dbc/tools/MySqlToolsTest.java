@@ -16,12 +16,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The tools on the default server with r2dbc-mariadb, and a short run with r2dbc-mysql. */
+@Tag("full")
 class MySqlToolsTest extends MySqlToolsContract {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.aot.hint.RuntimeHints;
@@ -28,6 +29,7 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
  * Runs an application whose beans were generated ahead of time, as Boot's plugins do. The test builds no native image.
  */
 @DisplayName("Ahead of time")
+@Tag("full")
 class AheadOfTimeTest {
     private static final String CLASS_PATH = System.getProperty("java.class.path");
 

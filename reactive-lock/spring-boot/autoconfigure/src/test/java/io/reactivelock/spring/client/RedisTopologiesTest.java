@@ -17,6 +17,7 @@ import java.util.UUID;
 import org.assertj.core.util.Throwables;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
@@ -27,6 +28,7 @@ import reactor.core.publisher.Mono;
 
 /** Checks that the application's own Redis properties also configure its locks, on each kind of deployment. */
 @DisplayName("Locks configured by the application's settings")
+@Tag("full")
 class RedisTopologiesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -7,6 +7,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.spring.Locked;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.aot.generate.ClassNameGenerator;
 import org.springframework.aot.generate.DefaultGenerationContext;
@@ -24,6 +25,7 @@ import org.springframework.javapoet.ClassName;
 import reactor.core.publisher.Mono;
 
 @DisplayName("@Locked ahead of time")
+@Tag("full")
 class LockedAotTest {
     private static final AtomicInteger CLIENTS = new AtomicInteger();
 

@@ -58,6 +58,7 @@ import reactor.core.scheduler.Schedulers;
 
 @DisplayName("An application with locks, stock and fence in MySQL or MariaDB")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("full")
 class MySqlShopTest {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int POOL = 3;

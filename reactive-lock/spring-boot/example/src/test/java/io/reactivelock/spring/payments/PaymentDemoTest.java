@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @DisplayName("./demo payments")
+@Tag("full")
 class PaymentDemoTest {
     private static final Content FIRST = created(1, "application/json");
     private static final Order ONCE = new Order(List.of(FIRST, FIRST), List.of(1L));
