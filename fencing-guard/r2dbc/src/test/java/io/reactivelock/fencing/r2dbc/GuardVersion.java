@@ -12,6 +12,7 @@ enum GuardVersion {
     SECOND("/released/fencing_guard-a3dccaf.sql"),
     THIRD("/released/fencing_guard-d148ab53.sql"),
     FOURTH("/released/fencing_guard-0e56bb1b.sql"),
+    FIFTH("/released/fencing_guard-3aca48cd.sql"),
     CURRENT("/io/reactivelock/fencing/postgresql/fencing_guard.sql");
 
     private final String resource;

@@ -60,6 +60,7 @@ class ReleasedSchemaTest {
         "SECOND, CURRENT SECOND",
         "THIRD, CURRENT THIRD",
         "FOURTH, CURRENT FOURTH",
+        "FIFTH, CURRENT FIFTH",
         "CURRENT, SECOND",
         "CURRENT, FIRST",
         "FIRST, CURRENT FIRST",
@@ -87,7 +88,9 @@ class ReleasedSchemaTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD", "FOURTH CURRENT"})
+    @ValueSource(
+            strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD", "FOURTH CURRENT", "FIFTH CURRENT"
+            })
     void releasedInstancesWorkAfterTheUpgrade(String starts) {
         createWithEnforcedTable(GuardVersion.FIRST);
         database.execute(advance(first));
@@ -104,8 +107,26 @@ class ReleasedSchemaTest {
         assertThat(database.numbers("SELECT units FROM stock")).containsExactly(2L);
     }
 
+    /** The fifth release calls the functions that end in _2. */
     @ParameterizedTest
-    @EnumSource(names = {"FIRST", "SECOND", "THIRD", "FOURTH"})
+    @ValueSource(strings = {"CURRENT", "CURRENT FIFTH", "CURRENT FOURTH"})
+    void instancesOfTheFifthReleaseWorkAfterTheUpgrade(String starts) {
+        createWithEnforcedTable(GuardVersion.FIFTH);
+        database.execute(numbered(advance(first)));
+        GuardVersion.startAll(starts, database);
+
+        database.execute(numbered(advance(second)));
+        String commit = "; SELECT fencing_guard_still_passed_2(); COMMIT";
+        database.execute("BEGIN; " + numbered(check(second)) + "; " + INSERT + commit);
+        database.execute("BEGIN; " + numbered(checkOnce(second, "pay")) + "; " + UPDATE + commit);
+
+        assertThat(database.number(numbered(checkOnce(second, "pay")))).isZero();
+        assertThatThrownBy(() -> database.execute(numbered(check(first)))).hasMessageContaining("is stale");
+        assertThat(database.numbers("SELECT units FROM stock")).containsExactly(1L);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "CURRENT")
     void keepsTheIdleTimeoutAfterAReleasedInstanceRestarts(GuardVersion release) { // E13
         GuardVersion.startAll(release + " CURRENT " + release, database);
         R2dbcFencingGuard limited = R2dbcFencingGuard.create(
@@ -125,7 +146,7 @@ class ReleasedSchemaTest {
     }
 
     @Test
-    void aSchemaOfTheLastReleaseAsksForTheUpgrade() {
+    void aSchemaWithoutTodaysFunctionsAsksForTheUpgrade() {
         GuardVersion.FOURTH.start(database);
 
         for (Mono<Void> call : List.of(guard.verifySchema(), guard.advance("a", first))) {
@@ -298,6 +319,10 @@ class ReleasedSchemaTest {
     private static String checkOnce(FencingToken token, String operation) {
         return "SELECT fencing_guard_check_once(" + fence(token) + ", '" + operation
                 + "', 120000, 120000)::int::bigint";
+    }
+
+    private static String numbered(String call) {
+        return call.replaceFirst("\\(", "_2(");
     }
 
     private static String fence(FencingToken token) {

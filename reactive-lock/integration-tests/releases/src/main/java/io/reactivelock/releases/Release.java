@@ -20,16 +20,20 @@ public enum Release {
             "--projects=reactive-lock/redis,fencing-guard,vertx-adapter/vertx,vertx-adapter/mutiny"),
     A3DCCAF("a3dccaf8312da3cf2a06a34a52e86168eff2713c"),
     D148AB53("d148ab53ba240cabc5414ef3e23799c6aae09da3"),
-    /** Leaves out the program {@code rlock}, which is no artifact. Its flags are compared as names. */
-    MAIN_0E56BB1B(
-            "0e56bb1bf5acc590b47dcf52048c79eb2111e5ba",
-            "--projects=!vertx-adapter/example,!reactive-lock/spring-boot/example,!reactive-lock/command");
+    MAIN_0E56BB1B("0e56bb1bf5acc590b47dcf52048c79eb2111e5ba", Release.WITHOUT_RLOCK),
+    MAIN_3ACA48CD("3aca48cdf656325a47e09a93ef399316cba1783b", Release.WITHOUT_RLOCK);
+
+    private static final String WITHOUT_EXAMPLES =
+            "--projects=!vertx-adapter/example,!reactive-lock/spring-boot/example";
+
+    /** The program {@code rlock} is no artifact. Its flags are compared as names. */
+    private static final String WITHOUT_RLOCK = WITHOUT_EXAMPLES + ",!reactive-lock/command";
 
     private final String commit;
     private final String modules;
 
     Release(String commit) {
-        this(commit, "--projects=!vertx-adapter/example,!reactive-lock/spring-boot/example");
+        this(commit, WITHOUT_EXAMPLES);
     }
 
     Release(String commit, String modules) {

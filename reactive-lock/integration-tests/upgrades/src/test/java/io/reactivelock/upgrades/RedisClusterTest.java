@@ -36,7 +36,7 @@ import reactor.core.publisher.Flux;
 @Tag("mixed")
 @DisplayName("a Redis Cluster across releases")
 class RedisClusterTest {
-    static final List<Release> RELEASES = List.of(Release.A3DCCAF, Release.MAIN_0E56BB1B);
+    static final List<Release> RELEASES = List.of(Release.A3DCCAF, Release.MAIN_0E56BB1B, Release.MAIN_3ACA48CD);
 
     private static final String[] ARTIFACTS = {"reactive-lock-redis", "fencing-guard-redis"};
 

@@ -51,6 +51,7 @@ abstract class SqlStoreContract<A extends SqlApplication> extends StoreContract<
                 await(today.guard().advance(SqlApplication.ACCOUNTS, "ada", Scenario.FENCE));
             }
             case "responses" -> checkResponses(today);
+            case "canonical-responses" -> checkCanonicalResponse(today);
             default -> super.check(part, today);
         }
     }
@@ -81,6 +82,14 @@ abstract class SqlStoreContract<A extends SqlApplication> extends StoreContract<
                         .isEqualTo(422);
                 assertThat(payments.post(caller, "new", Payments.ORDER)).isEqualTo(reply("second", false));
             }
+        }
+    }
+
+    private static void checkCanonicalResponse(SqlApplication today) {
+        try (Payments payments = new Payments(today, "second")) {
+            assertThat(payments.post("", Payments.KEY_OF_EQUAL_JSON, Payments.ORDER))
+                    .as("a retry with equal JSON in other bytes")
+                    .isEqualTo(reply("first", true));
         }
     }
 

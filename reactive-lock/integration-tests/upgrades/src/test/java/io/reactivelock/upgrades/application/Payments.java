@@ -26,6 +26,9 @@ public final class Payments implements AutoCloseable {
     public static final String KEY = "8e03978e-40d5";
     public static final String ORDER = "{\"order\":81}";
 
+    /** The key of a request whose JSON equals {@link #ORDER}, but has other bytes. */
+    public static final String KEY_OF_EQUAL_JSON = "spaced";
+
     private static final String HOST = "127.0.0.1";
 
     private final Vertx vertx = Vertx.vertx();
@@ -64,13 +67,19 @@ public final class Payments implements AutoCloseable {
     static void record(SqlApplication application) {
         try (Payments payments = new Payments(application, "first")) {
             for (String caller : CALLERS) {
-                Reply reply = payments.post(caller, KEY, ORDER);
-                if (reply.status() != 201) {
-                    throw new AssertionError("Expected the status 201, but got " + reply);
-                }
+                payments.create(caller, KEY, ORDER);
             }
+            Scenario.report("responses");
+            payments.create("", KEY_OF_EQUAL_JSON, "{ \"order\": 81 }");
+            Scenario.report("canonical-responses");
         }
-        Scenario.report("responses");
+    }
+
+    private void create(String caller, String key, String body) {
+        Reply reply = post(caller, key, body);
+        if (reply.status() != 201) {
+            throw new AssertionError("Expected the status 201, but got " + reply);
+        }
     }
 
     public Reply post(String caller, String key, String body) {
@@ -80,6 +89,7 @@ public final class Payments implements AutoCloseable {
                 .setPort(port)
                 .setURI("/payments?currency=EUR")
                 .putHeader("Caller", Integer.toString(CALLERS.indexOf(caller)))
+                .putHeader("Content-Type", "application/json")
                 .putHeader("Idempotency-Key", key);
         return await(client.request(options)
                 .compose(request -> request.send(body)

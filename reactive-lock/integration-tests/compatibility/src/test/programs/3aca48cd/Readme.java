@@ -1,0 +1,2 @@
+// include README.md:41
+// prints Sold: 1
