@@ -34,6 +34,11 @@ public final class Restartable {
         return transaction.duringWork(dialect.isolation(transaction.link()));
     }
 
+    /** Tells from its text which effect a statement of the work can have, and so whether a restart would undo it. */
+    public StatementKind kindOf(String sql) {
+        return dialect.kindOf(sql);
+    }
+
     /** Fails if a restart has failed. */
     Mono<Void> requireId() {
         Throwable error = failure;

@@ -26,7 +26,7 @@ import reactor.core.publisher.Mono;
 final class Parts {
     private final Function<Isolation, Mono<Void>> restart;
     private final Consumer<Problem> stop;
-    private final boolean isMySql;
+    private final Function<String, StatementKind> kinds;
     private final Mono<Isolation> ofSession;
     private final Effects effects = new Effects();
     private final Set<Part> running = new HashSet<>();
@@ -36,10 +36,14 @@ final class Parts {
     private boolean hasFailedPart;
 
     /** @param stop ends the request, so that no exception handler can hide the problem */
-    Parts(Function<Isolation, Mono<Void>> restart, Mono<Isolation> ofSession, Consumer<Problem> stop, boolean isMySql) {
+    Parts(
+            Function<Isolation, Mono<Void>> restart,
+            Mono<Isolation> ofSession,
+            Consumer<Problem> stop,
+            Function<String, StatementKind> kinds) {
         this.restart = restart;
         this.stop = stop;
-        this.isMySql = isMySql;
+        this.kinds = kinds;
         this.ofSession = ofSession.cache();
     }
 
@@ -135,7 +139,7 @@ final class Parts {
 
     /** Notes a statement before it can be sent, and returns the object to use. */
     Statement note(String sql, Statement statement) {
-        StatementKind kind = StatementKind.of(sql, isMySql);
+        StatementKind kind = kinds.apply(sql);
         if (kind == StatementKind.READ) {
             return statement;
         }

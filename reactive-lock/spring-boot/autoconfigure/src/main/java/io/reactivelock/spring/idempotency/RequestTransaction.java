@@ -92,7 +92,8 @@ final class RequestTransaction {
         this.isMySql = R2dbcPool.isMySql(pool);
         this.guard = setup.transactionGuard();
         this.connection = connection;
-        this.parts = new Parts(level -> restart(transaction, level), transaction.levelOfSession(), stop, isMySql);
+        this.parts = new Parts(
+                level -> restart(transaction, level), transaction.levelOfSession(), stop, transaction::kindOf);
         this.mayDefer = !isMySql;
         this.handle = new RequestConnection(
                 connection, parts, () -> setup.onUnseenJoin().accept(path));
