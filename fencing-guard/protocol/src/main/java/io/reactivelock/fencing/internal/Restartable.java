@@ -34,6 +34,19 @@ public final class Restartable {
         return transaction.duringWork(dialect.isolation(transaction.link()));
     }
 
+    /** Tells from its text which effect a statement of the work can have, and so whether a restart would undo it. */
+    public StatementKind kindOf(String sql) {
+        UserStatement statement = dialect.read(UserStatement.NONE, sql);
+        boolean controls = statement.has(StatementKind.BEGIN)
+                || statement.has(StatementKind.COMMIT)
+                || statement.has(StatementKind.UNCHECKABLE)
+                || statement.autoCommit() != null;
+        if (controls) {
+            return StatementKind.WRITE;
+        }
+        return statement.mayWrite() ? statement.weight() : StatementKind.READ;
+    }
+
     /** Fails if a restart has failed. */
     Mono<Void> requireId() {
         Throwable error = failure;
