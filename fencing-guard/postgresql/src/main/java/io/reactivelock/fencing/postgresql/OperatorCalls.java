@@ -110,10 +110,14 @@ public final class OperatorCalls {
      * @return the guard's exception
      */
     public static FencingGuardException blocked(FenceCall call, String blocker, Throwable timeout) {
+        Throwable cause = timeout.getCause();
+        // an entered transaction locks no row, and only the server's message names its session and the remedy
+        String remedy = blocker.isEmpty()
+                ? (cause == null ? "" : " (" + cause.getMessage() + ")")
+                : ", or end its session (" + blocker + ")";
         return new FencingGuardException(
                 Kind.TRANSIENT,
-                call.what() + ": a transaction on this resource outlasted the lock timeout; try again"
-                        + (blocker.isEmpty() ? "" : ", or end its session (" + blocker + ")"),
-                timeout.getCause());
+                call.what() + ": a transaction on this resource outlasted the lock timeout; try again" + remedy,
+                cause);
     }
 }
