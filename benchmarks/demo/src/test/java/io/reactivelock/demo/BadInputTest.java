@@ -84,7 +84,7 @@ class BadInputTest {
             delimiter = '|',
             value = {
                 "NONE | The database failed: relation \"stock\" does not exist (SQLSTATE 42P01).",
-                "GUARDED | function fencing_guard_advance_2(text, bigint, text, integer) does not exist."
+                "GUARDED | function fencing_guard_advance_3(text, bigint, text, integer) does not exist."
             })
     void reportsAMissingTable(DemoMode mode, String sentence) {
         String redis = RedisServer.shared().uri();

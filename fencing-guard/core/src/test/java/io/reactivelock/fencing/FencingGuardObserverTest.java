@@ -36,7 +36,8 @@ class FencingGuardObserverTest {
         assertThat(events).isNotEmpty();
         for (Method event : events) {
             calls.clear();
-            event.invoke(both, 
+            event.invoke(
+                    both,
                     Arrays.stream(event.getParameterTypes())
                             .map(type -> type == long.class ? Long.valueOf(1) : null)
                             .toArray());
@@ -64,6 +65,18 @@ class FencingGuardObserverTest {
         assertThatThrownBy(() -> report(all))
                 .satisfies(thrown -> assertThat(thrown.getSuppressed()).containsExactly(first, second));
         assertThat(calls).hasSize(1);
+    }
+
+    @Test
+    @DisplayName("G8: an ended session reaches each observer, and their failures do not reach the guard")
+    void reportsAnEndedSession() {
+        FencingGuardObserver both = FencingGuardObserver.all(
+                throwing(new IllegalStateException("broken")),
+                observer((proxy, event, arguments) -> calls.add(event.getName() + Arrays.toString(arguments))));
+
+        GuardObservation.of(FencingGuardOptions.defaults().observer(both)).sessionEnded("item:1", 4711);
+
+        assertThat(calls).containsExactly("sessionEnded[item:1, 4711]");
     }
 
     private static void report(FencingGuardObserver observer) {

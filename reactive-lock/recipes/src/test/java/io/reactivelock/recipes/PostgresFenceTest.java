@@ -162,6 +162,32 @@ class PostgresFenceTest {
     }
 
     @Test
+    @DisplayName("E2: no grant waits for an entered transaction or ends it; the holder advances by itself")
+    void aGrantSkipsAnEnteredFence() {
+        FencingToken earlier = Database.token(1);
+        guard.advance("item:1", earlier).block(PATIENCE);
+        Connection entered = database.begin("READ COMMITTED");
+        run(entered, "CALL fencing_guard3_enter('item:1', 1, '" + earlier.holder() + "')")
+                .block(PATIENCE);
+
+        // Each request takes another statement: the insert, the update, and the function.
+        for (LockRequest request : List.of(REQUEST, REQUEST, REQUEST.tokenAbove(7))) {
+            assertThat(advancesWithTheGrant(request)).isFalse();
+        }
+
+        run(entered, "COMMIT").block(PATIENCE);
+        Database.close(entered);
+        assertThat(database.highest("item:1")).isOne();
+        assertThat(advancesWithTheGrant(REQUEST.tokenAbove(7))).isTrue();
+    }
+
+    private boolean advancesWithTheGrant(LockRequest request) {
+        Lease lease = get(fenced(locks.tryAcquire(request)));
+        lease.release().block(PATIENCE);
+        return lease.hasAdvanced(pool);
+    }
+
+    @Test
     @DisplayName("E1, E3: after the grant, earlier tokens are refused, and the new token is valid only for its holder")
     void refusesEarlierTokens() {
         Lease earlier = get(fenced(locks.tryAcquire(REQUEST)));

@@ -40,11 +40,11 @@ class BulkAdvanceTest {
     }
 
     @Test
-    void batchHasAtMostAThousandResources() {
-        BulkAdvance advance = fence.advance(tokens(1_002));
+    void batchHasAtMostAHundredResources() {
+        BulkAdvance advance = fence.advance(tokens(102));
 
-        assertThat(advance.call().what()).startsWith("advance of 1000 resources");
-        assertThat(advance.answered(1_000).call().what()).startsWith("advance of 2 resources");
+        assertThat(advance.call().what()).startsWith("advance of 100 resources");
+        assertThat(advance.answered(100).call().what()).startsWith("advance of 2 resources");
     }
 
     @Test

@@ -52,7 +52,7 @@ class FenceArgumentsTest {
 
         assertThat(FENCE.check(tokens).what()).contains("10000 resources").hasSizeLessThan(300);
         assertThat(FENCE.advance(tokens).call().what())
-                .contains("1000 resources")
+                .contains("100 resources")
                 .hasSizeLessThan(300);
     }
 }

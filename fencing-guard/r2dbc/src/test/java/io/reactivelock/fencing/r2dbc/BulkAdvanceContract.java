@@ -115,20 +115,20 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
         }
 
         @Test
-        void takesOneConnectionAndAStatementForAThousandResources() {
+        void takesOneConnectionAndAStatementForAHundredResources() {
             try (TcpProxy proxy = proxy()) {
                 GuardSubject counted = behind(proxy, 8);
 
-                await(counted.advance(numbered(2_500, 33)));
+                await(counted.advance(numbered(250, 33)));
 
                 assertThat(proxy.accepted()).isEqualTo(1);
             }
-            assertThat(count("*")).isEqualTo(2_500);
+            assertThat(count("*")).isEqualTo(250);
             assertThat(count("DISTINCT xmin::text")).isEqualTo(3);
 
-            await(guard.advance(numbered(2_500, 34)));
+            await(guard.advance(numbered(250, 34)));
 
-            assertThat(count("CASE token WHEN 34 THEN 1 END")).isEqualTo(2_500);
+            assertThat(count("CASE token WHEN 34 THEN 1 END")).isEqualTo(250);
             assertThat(count("DISTINCT xmin::text")).isEqualTo(3);
         }
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class HostileSchema {
     private static final List<String> TYPES =
-            List.of("text", "varchar", "bigint", "integer", "text[]", "xid", "oid", "xid8");
+            List.of("text", "varchar", "bigint", "integer", "text[]", "xid", "oid", "xid8", "name", "bytea");
     private static final List<String> OPERATORS = List.of("=", "<>", "<", "<=", ">", ">=", "||", "<@", "~");
 
     /**
@@ -24,6 +24,9 @@ public final class HostileSchema {
             "fencing_guard_advance_2(varchar, bigint, varchar, integer)",
             "fencing_guard_advance_2(text, integer, text, integer)",
             "fencing_guard_check_2(varchar, bigint, varchar, integer, integer)",
+            "fencing_guard_advance_3(varchar, bigint, varchar, integer)",
+            "fencing_guard_check_3(varchar, bigint, varchar, integer, integer)",
+            "fencing_guard_enforce_3(text, text, integer)",
             "fencing_guard_check_once_2(varchar, bigint, varchar, varchar, integer, integer)",
             "fencing_guard_once(varchar, varchar, bigint, integer)",
             "fencing_guard_operation_name(varchar)",
@@ -49,6 +52,10 @@ public final class HostileSchema {
             "octet_length(text)",
             "pg_advisory_xact_lock(integer, integer)",
             "pg_advisory_xact_lock(bigint)",
+            "pg_try_advisory_xact_lock(bigint)",
+            "pg_try_advisory_xact_lock_shared(bigint)",
+            "hashtextextended(text, bigint)",
+            "btrim(bytea, bytea)",
             "to_regclass(text)",
             "now()");
 

@@ -73,6 +73,8 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
 
             own.execute("DROP FUNCTION fencing_guard_remember(text, text, text)");
             assertReportsMissing("function \"fencing_guard_remember(");
+            own.execute("DROP PROCEDURE fencing_guard3_enter");
+            assertReportsMissing("function \"fencing_guard3_enter(");
             own.execute("DROP TABLE fencing_guard_operation");
             assertReportsMissing("relation \"fencing_guard_operation\"");
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReleasedFunctionsTest {
     private static final String RESOURCES = "/src/main/resources/io/reactivelock/";
     private static final Pattern FUNCTION = Pattern.compile(
-            "^CREATE OR REPLACE FUNCTION (?:\\w+\\.)?(\\w+)\\(.*?(\\$\\w+\\$)(.*?)\\2",
+            "^CREATE OR REPLACE (?:FUNCTION|PROCEDURE) (?:\\w+\\.)?(\\w+)\\(.*?(\\$\\w+\\$)(.*?)\\2",
             Pattern.MULTILINE | Pattern.DOTALL);
 
     /** Only operators call the first, by this name. Today's second function has other parameters, so both coexist. */

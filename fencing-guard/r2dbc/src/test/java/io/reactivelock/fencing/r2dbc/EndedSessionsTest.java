@@ -1,0 +1,228 @@
+package io.reactivelock.fencing.r2dbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.fencing.r2dbc.Terminal.ENDED;
+import static io.reactivelock.fencing.r2dbc.Terminal.OK;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.fencing.FencingGuardException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import reactor.core.publisher.Mono;
+
+/** A change of a fence waits for the transactions that have entered it, and ends only those that remain. (E1, E13) */
+class EndedSessionsTest extends EntryFixture {
+    static Stream<String> changes() {
+        return Stream.of(
+                ADVANCE,
+                check(11),
+                "SELECT fencing_guard_try_enter_2(" + lease("a", 11) + ", 120000, 120000)",
+                "SELECT fencing_guard_advance(" + lease("a", 11) + ", 120000)",
+                "SELECT fencing_guard_try_advance(" + lease("a", 11) + ")",
+                "UPDATE fencing_guard SET holder = repeat('0', 32) WHERE resource = 'a'");
+    }
+
+    /** The successor's role cannot end the holder, so the commit may take any time. */
+    @ParameterizedTest
+    @MethodSource("changes")
+    void aChangeWaitsForTheCommitAndReadsIt(String change) {
+        Terminal holder = paused();
+
+        Mono<String> read = blocked(open(login(service("other"))), "SET lock_timeout = '2min'", change, UNITS);
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(OK);
+        assertThat(read.block(PATIENCE)).isEqualTo("99");
+        assertThat(holder.ask("BEGIN", ENTER)).isEqualTo("FG001");
+    }
+
+    @ParameterizedTest
+    @MethodSource("changes")
+    void aChangeEndsAPausedHolderAndFreesItsRows(String change) {
+        Terminal holder = paused();
+        Terminal successor = open();
+
+        assertThat(successor.ask("SET lock_timeout = '2min'; SET client_min_messages = error", change, SELL, UNITS))
+                .isEqualTo("99");
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+        assertThat(successor.notices()).containsExactly(warning(holder, "a"));
+    }
+
+    @Test
+    void withoutTheTriggerAStaleHolderCommits() {
+        database.execute("ALTER TABLE fencing_guard DISABLE TRIGGER fencing_guard_write");
+        Terminal holder = paused();
+
+        assertThat(open().ask(ADVANCE, UNITS)).isEqualTo("100");
+
+        assertThat(holder.ask("COMMIT", UNITS)).isEqualTo("99");
+    }
+
+    @Test
+    void theScriptRestoresTheTriggerAlsoForReplicaMode() {
+        database.execute("ALTER TABLE fencing_guard DISABLE TRIGGER ALL; ALTER TABLE fencing_guard ENABLE TRIGGER ALL");
+        GuardVersion.CURRENT.start(database);
+        Terminal holder = paused();
+
+        assertThat(open(database.factory()).ask("SET session_replication_role = replica", ADVANCE))
+                .isEqualTo(OK);
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
+    @Test
+    void theHolderHasAGraceAndTheLockTimeoutStays() {
+        Terminal holder = paused();
+        String waited = "clock_timestamp() - statement_timestamp() >= '1s'";
+
+        assertThat(open().ask(ADVANCE, "SELECT concat_ws(' ', " + waited + ", current_setting('lock_timeout'))"))
+                .isEqualTo("t 2min");
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
+    @Test
+    void endsEachTransactionOfTheResourceAndNoOtherSession() {
+        Terminal idle = paused();
+        Terminal busy = open();
+        Terminal committed = open();
+        Terminal neighbour = open();
+        Terminal successor = open();
+        assertThat(busy.ask("BEGIN", ENTER)).isEqualTo(OK);
+        Mono<String> running = busy.start("SELECT pg_sleep(600)");
+        assertThat(committed.ask("BEGIN", ENTER, "COMMIT", "BEGIN")).isEqualTo(OK);
+        assertThat(neighbour.ask("BEGIN", enter("b", 10))).isEqualTo(OK);
+
+        assertThat(successor.ask(ADVANCE)).isEqualTo(OK);
+
+        assertThat(successor.notices()).containsExactlyInAnyOrder(warning(idle, "a"), warning(busy, "a"));
+        assertThat(running.block(PATIENCE)).isEqualTo(ENDED);
+        assertThat(List.of(committed.ask("COMMIT"), neighbour.ask("COMMIT"))).containsOnly(OK);
+    }
+
+    @Test
+    void sparesTheAdvisoryLocksOfTheApplication() {
+        Terminal holder = paused();
+        Terminal bystander = open();
+        Terminal successor = open();
+        // the same number as two integers is another lock
+        assertThat(bystander.ask(
+                        "SELECT pg_advisory_lock_shared((key >> 32)::int, key::bit(32)::int) FROM fencing_guard_key('a') AS key",
+                        "SELECT pg_advisory_lock_shared(hashtextextended('a', 0))",
+                        "SELECT pg_advisory_lock(hashtext('" + app + "'))"))
+                .isEqualTo(OK);
+
+        assertThat(successor.ask(ADVANCE)).isEqualTo(OK);
+
+        assertThat(successor.notices()).containsExactly(warning(holder, "a"));
+        assertThat(advisoryLocks(bystander)).isEqualTo(3);
+    }
+
+    @Test
+    void callsThatChangeNoFenceEndNobody() {
+        Terminal holder = paused();
+        Terminal other = open();
+
+        assertThat(other.ask(advance(9))).isEqualTo("FG001");
+        assertThat(other.ask(advance(10), check(10))).isEqualTo(OK);
+        assertThat(other.ask("SELECT fencing_guard_try_advance_2(" + lease("a", 11) + ")"))
+                .isEqualTo("false");
+        assertThat(R2dbcFencingGuard.create(login(app), PATIENT)
+                        .fenceOff("a", 9)
+                        .block(PATIENCE))
+                .isTrue();
+
+        assertThat(holder.ask("COMMIT", UNITS)).isEqualTo("99");
+    }
+
+    @Test
+    void anOperatorsRevocationEndsTheHolder() {
+        Terminal holder = paused();
+        String operator = service("operator");
+        database.execute("GRANT pg_signal_backend TO " + operator);
+
+        assertThat(R2dbcFencingGuard.create(login(operator), PATIENT)
+                        .fenceOff("a", 10)
+                        .block(PATIENCE))
+                .isTrue();
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+        assertThat(open().ask("BEGIN", ENTER)).isEqualTo("FG001");
+    }
+
+    @Test
+    void aRoleWithoutTheRightFailsAndNamesTheGrant() {
+        Terminal holder = paused();
+        String other = service("other");
+        R2dbcFencingGuard guard = R2dbcFencingGuard.create(login(other), PATIENT.lockTimeout(Duration.ofMillis(200)));
+
+        for (Mono<?> change : List.of(guard.advance("a", token(11)), guard.fenceOff("a", 10))) {
+            assertThatThrownBy(() -> change.block(PATIENCE))
+                    .isInstanceOfSatisfying(
+                            FencingGuardException.class,
+                            e -> assertThat(e.kind()).isEqualTo(FencingGuardException.Kind.TRANSIENT))
+                    .hasMessageContaining("in session " + holder.pid() + ": grant pg_signal_backend to " + other);
+        }
+
+        assertThat(holder.ask("COMMIT", UNITS)).isEqualTo("99");
+        assertThat(database.highest("a")).isEqualTo(10);
+    }
+
+    @Test
+    void aBulkAdvanceEndsTheHolderOfOneResource() {
+        Terminal holder = paused();
+
+        R2dbcFencingGuard.create(login(app), PATIENT)
+                .advance(Map.of("a", token(11), "b", token(11)))
+                .block(PATIENCE);
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+        assertThat(database.numbers("SELECT token FROM fencing_guard WHERE resource <> ''"))
+                .containsExactly(11L, 11L);
+    }
+
+    @Test
+    void aDeletedFenceEndsItsHolderOnlyWithAHigherToken() {
+        Terminal holder = paused();
+        database.execute("DELETE FROM fencing_guard WHERE resource = 'a'");
+        Terminal successor = open();
+
+        assertThat(successor.ask(advance(9))).isEqualTo("FG001");
+        assertThat(holder.ask(UNITS)).isEqualTo("99");
+        assertThat(successor.ask(ADVANCE)).isEqualTo(OK);
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
+    @Test
+    void aRaiseKeepsFewLocksAndEndsOnlyTheHoldersBelowIt() {
+        Terminal owner = open(database.factory());
+        assertThat(owner.ask(
+                        "BEGIN",
+                        "INSERT INTO fencing_guard SELECT 'm' || i, 20, repeat('1', 32) FROM generate_series(1, 300) AS i",
+                        "INSERT INTO fencing_guard VALUES (" + lease("y", 20) + "), (" + lease("z", 99) + ")"))
+                .isEqualTo(OK);
+        assertThat(advisoryLocks(owner)).as("the locks of a restore").isZero();
+        owner.ask("COMMIT");
+        Terminal below = open();
+        Terminal above = open();
+        assertThat(below.ask("BEGIN", enter("y", 20))).isEqualTo(OK);
+        assertThat(above.ask("BEGIN", enter("z", 99))).isEqualTo(OK);
+
+        assertThat(owner.ask("BEGIN", "SET LOCAL lock_timeout = '2min'", "SELECT fencing_guard_raise(50)"))
+                .isEqualTo(OK);
+
+        assertThat(owner.notices()).containsExactly(warning(below, "y"));
+        assertThat(advisoryLocks(owner)).as("100 keys, the gate and y").isEqualTo(102);
+        assertThat(above.ask("COMMIT")).isEqualTo(OK);
+        Mono<String> late =
+                blocked(open(), "SET lock_timeout = '2min'", "CALL fencing_guard3_enter('m300', 20, repeat('1', 32))");
+        owner.ask("COMMIT");
+        assertThat(late.block(PATIENCE)).isEqualTo("FG001");
+    }
+}

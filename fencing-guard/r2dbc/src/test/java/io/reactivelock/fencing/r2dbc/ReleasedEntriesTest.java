@@ -1,0 +1,83 @@
+package io.reactivelock.fencing.r2dbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.fencing.r2dbc.Terminal.ENDED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Entries on an upgraded schema, while released instances start and install their functions again. */
+class ReleasedEntriesTest extends EntryFixture {
+    static Stream<GuardVersion> releases() {
+        return Stream.of(GuardVersion.values()).filter(version -> version != GuardVersion.CURRENT);
+    }
+
+    /** Each test starts the versions itself, after the first release has created the tables. */
+    @Override
+    void install() {
+        GuardVersion.FIRST.start(database);
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void aReleasedAdvanceEndsAPausedHolder(GuardVersion release) {
+        GuardVersion.startAll(release + " CURRENT " + release, database);
+        Terminal holder = paused();
+
+        assertThat(open().ask("SELECT fencing_guard_advance(" + lease("a", 11) + ", 120000)", UNITS))
+                .isEqualTo("100");
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void aTableThatAReleaseHasEnforcedAcceptsEntries(GuardVersion release) {
+        release.start(database);
+        database.execute("SELECT fencing_guard_enforce('item', 'sku')");
+
+        GuardVersion.startAll("CURRENT " + release, database);
+
+        assertThat(open().ask(ENTER, SELL, UNITS)).isEqualTo("99");
+        assertThat(open().ask(SELL)).isEqualTo("FG005");
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void aMigrationEnforcesForEntriesAfterTheUpgrade(GuardVersion release) {
+        GuardVersion.startAll(release + " CURRENT", database);
+
+        database.execute("SELECT fencing_guard_enforce('item', 'sku')");
+
+        assertThat(open().ask(ENTER, SELL, UNITS)).isEqualTo("99");
+    }
+
+    @Test
+    void enforceRepairsATableThatAReleaseEnforcesAfterTheUpgrade() {
+        GuardVersion.CURRENT.start(database);
+        database.execute("SELECT fencing_guard_enforce_2('item', 'sku')");
+        Terminal holder = open();
+        assertThat(holder.ask(ENTER, SELL)).isEqualTo("FG005");
+
+        R2dbcFencingGuard.create(database.factory(), PATIENT)
+                .enforce("item", "sku")
+                .block(PATIENCE);
+        database.execute("SELECT fencing_guard_enforce_2('item', 'sku')");
+
+        assertThat(holder.ask(ENTER, SELL, UNITS)).isEqualTo("99");
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void noStartWaitsForAnEnteredTransaction(GuardVersion release) {
+        GuardVersion.CURRENT.start(database);
+        Terminal holder = paused();
+
+        GuardVersion.startAll(release + " CURRENT", database);
+
+        assertThat(holder.ask("COMMIT", UNITS)).isEqualTo("99");
+    }
+}
