@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Released versions and the current version share a database. Each instance installs its functions when it starts. */
+@Tag("full")
 class ReleasedSchemaTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -58,6 +60,7 @@ class ReleasedSchemaTest {
         "SECOND, CURRENT SECOND",
         "THIRD, CURRENT THIRD",
         "FOURTH, CURRENT FOURTH",
+        "FIFTH, CURRENT FIFTH",
         "CURRENT, SECOND",
         "CURRENT, FIRST",
         "FIRST, CURRENT FIRST",
@@ -85,7 +88,9 @@ class ReleasedSchemaTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD", "FOURTH CURRENT"})
+    @ValueSource(
+            strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD", "FOURTH CURRENT", "FIFTH CURRENT"
+            })
     void releasedInstancesWorkAfterTheUpgrade(String starts) {
         createWithEnforcedTable(GuardVersion.FIRST);
         database.execute(advance(first));
@@ -102,8 +107,26 @@ class ReleasedSchemaTest {
         assertThat(database.numbers("SELECT units FROM stock")).containsExactly(2L);
     }
 
+    /** The fifth release calls the functions that end in _2. */
     @ParameterizedTest
-    @EnumSource(names = {"FIRST", "SECOND", "THIRD", "FOURTH"})
+    @ValueSource(strings = {"CURRENT", "CURRENT FIFTH", "CURRENT FOURTH"})
+    void instancesOfTheFifthReleaseWorkAfterTheUpgrade(String starts) {
+        createWithEnforcedTable(GuardVersion.FIFTH);
+        database.execute(numbered(advance(first)));
+        GuardVersion.startAll(starts, database);
+
+        database.execute(numbered(advance(second)));
+        String commit = "; SELECT fencing_guard_still_passed_2(); COMMIT";
+        database.execute("BEGIN; " + numbered(check(second)) + "; " + INSERT + commit);
+        database.execute("BEGIN; " + numbered(checkOnce(second, "pay")) + "; " + UPDATE + commit);
+
+        assertThat(database.number(numbered(checkOnce(second, "pay")))).isZero();
+        assertThatThrownBy(() -> database.execute(numbered(check(first)))).hasMessageContaining("is stale");
+        assertThat(database.numbers("SELECT units FROM stock")).containsExactly(1L);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "CURRENT")
     void keepsTheIdleTimeoutAfterAReleasedInstanceRestarts(GuardVersion release) { // E13
         GuardVersion.startAll(release + " CURRENT " + release, database);
         R2dbcFencingGuard limited = R2dbcFencingGuard.create(
@@ -122,9 +145,10 @@ class ReleasedSchemaTest {
         assertThat(limited.advance("a", first).then(limit).block(PATIENCE)).isEqualTo("7min");
     }
 
-    @Test
-    void aSchemaOfTheLastReleaseAsksForTheUpgrade() {
-        GuardVersion.FOURTH.start(database);
+    @ParameterizedTest
+    @EnumSource(names = {"FOURTH", "FIFTH"})
+    void aSchemaWithoutTodaysFunctionsAsksForTheUpgrade(GuardVersion release) {
+        release.start(database);
 
         for (Mono<Void> call : List.of(guard.verifySchema(), guard.advance("a", first))) {
             assertThatThrownBy(() -> call.block(PATIENCE)).hasMessageContaining("createSchema()");
@@ -296,6 +320,10 @@ class ReleasedSchemaTest {
     private static String checkOnce(FencingToken token, String operation) {
         return "SELECT fencing_guard_check_once(" + fence(token) + ", '" + operation
                 + "', 120000, 120000)::int::bigint";
+    }
+
+    private static String numbered(String call) {
+        return call.replaceFirst("\\(", "_2(");
     }
 
     private static String fence(FencingToken token) {
