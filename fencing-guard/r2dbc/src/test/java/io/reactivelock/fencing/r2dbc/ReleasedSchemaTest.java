@@ -145,9 +145,10 @@ class ReleasedSchemaTest {
         assertThat(limited.advance("a", first).then(limit).block(PATIENCE)).isEqualTo("7min");
     }
 
-    @Test
-    void aSchemaWithoutTodaysFunctionsAsksForTheUpgrade() {
-        GuardVersion.FOURTH.start(database);
+    @ParameterizedTest
+    @EnumSource(names = {"FOURTH", "FIFTH"})
+    void aSchemaWithoutTodaysFunctionsAsksForTheUpgrade(GuardVersion release) {
+        release.start(database);
 
         for (Mono<Void> call : List.of(guard.verifySchema(), guard.advance("a", first))) {
             assertThatThrownBy(() -> call.block(PATIENCE)).hasMessageContaining("createSchema()");
