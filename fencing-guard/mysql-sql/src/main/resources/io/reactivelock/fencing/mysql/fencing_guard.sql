@@ -382,25 +382,45 @@ BEGIN
 END
 //
 
+-- Tells whether a fence is still at or below a token. Call it outside a transaction.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_is_below(p_resource VARBINARY(1536), p_up_to BIGINT, OUT p_is_below BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    START TRANSACTION;
+    SELECT COUNT(*) INTO p_is_below FROM fencing_guard WHERE resource = p_resource AND token <= p_up_to;
+    COMMIT AND NO CHAIN NO RELEASE;
+END
+//
+
 -- Ends the sessions that have entered, and adds each to a list as "resource:session,", with the resource in
--- hexadecimal digits. Returns a session that this user may not end, if there is one.
+-- hexadecimal digits. Returns a session that this user may not end, if there is one. A caller without the lock of the
+-- fence passes p_up_to: another advance of the same holder can come first, and the entries are then those of that
+-- holder. A session that was seen before the fence is found below the token has entered under an earlier one.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_end_entries(
-    p_resource VARBINARY(1536), p_entries VARCHAR(64) CHARACTER SET ascii, INOUT p_ended MEDIUMTEXT CHARACTER SET ascii,
-    OUT p_denied BIGINT UNSIGNED)
+    p_resource VARBINARY(1536), p_entries VARCHAR(64) CHARACTER SET ascii, p_up_to BIGINT,
+    INOUT p_ended MEDIUMTEXT CHARACTER SET ascii, OUT p_denied BIGINT UNSIGNED)
 SQL SECURITY INVOKER
 BEGIN
     DECLARE v_place INT DEFAULT 0;
     DECLARE v_session BIGINT UNSIGNED;
+    DECLARE v_is_below BOOLEAN DEFAULT TRUE;
     WHILE v_place < 32 DO
-        SET v_session = IS_USED_LOCK(CONCAT(p_entries, v_place)), v_place = v_place + 1;
+        SET v_session = IS_USED_LOCK(CONCAT(p_entries, v_place));
         IF v_session <> CONNECTION_ID() AND NOT FIND_IN_SET(CONCAT(HEX(p_resource), ':', v_session), p_ended) THEN
-            BEGIN
-                DECLARE EXIT HANDLER FOR 1094 BEGIN END;
-                DECLARE EXIT HANDLER FOR 1095 SET p_denied = v_session;
-                KILL CONNECTION v_session;
-                SET p_ended = CONCAT(p_ended, HEX(p_resource), ':', v_session, ',');
-            END;
+            IF p_up_to IS NOT NULL THEN
+                CALL fencing_guard_is_below(p_resource, p_up_to, v_is_below);
+            END IF;
+            IF v_is_below AND IS_USED_LOCK(CONCAT(p_entries, v_place)) = v_session THEN
+                BEGIN
+                    DECLARE EXIT HANDLER FOR 1094 BEGIN END;
+                    DECLARE EXIT HANDLER FOR 1095 SET p_denied = v_session;
+                    KILL CONNECTION v_session;
+                    SET p_ended = CONCAT(p_ended, HEX(p_resource), ':', v_session, ',');
+                END;
+            END IF;
         END IF;
+        SET v_place = v_place + 1;
     END WHILE;
 END
 //
@@ -411,29 +431,20 @@ CREATE PROCEDURE IF NOT EXISTS fencing_guard_await_entries(
     p_resource VARBINARY(1536), p_entries VARCHAR(64) CHARACTER SET ascii, p_up_to BIGINT, p_grace_millis INT,
     INOUT p_ended MEDIUMTEXT CHARACTER SET ascii)
 SQL SECURITY INVOKER
-waiting: LOOP
-    BEGIN
-        DECLARE v_session BIGINT UNSIGNED;
-        DECLARE v_outdated INT;
-        CALL fencing_guard_find_entry(p_entries, v_session);
-        IF v_session IS NULL THEN
-            LEAVE waiting;
-        END IF;
-        -- Another advance of the same holder can come first. The entries are then those of that holder.
-        SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-        START TRANSACTION;
-        SELECT COUNT(*) INTO v_outdated FROM fencing_guard WHERE resource = p_resource AND token <= p_up_to;
-        COMMIT AND NO CHAIN NO RELEASE;
-        IF v_outdated = 0 THEN
-            LEAVE waiting;
-        ELSEIF p_grace_millis <= 0 THEN
-            CALL fencing_guard_end_entries(p_resource, p_entries, p_ended, v_session);
-            LEAVE waiting;
-        END IF;
+BEGIN
+    DECLARE v_session BIGINT UNSIGNED;
+    DECLARE v_is_below BOOLEAN DEFAULT TRUE;
+    CALL fencing_guard_find_entry(p_entries, v_session);
+    WHILE v_session IS NOT NULL AND v_is_below AND p_grace_millis > 0 DO
+        CALL fencing_guard_is_below(p_resource, p_up_to, v_is_below);
         DO SLEEP(0.005);
         SET p_grace_millis = p_grace_millis - 5;
-    END;
-END LOOP
+        CALL fencing_guard_find_entry(p_entries, v_session);
+    END WHILE;
+    IF v_session IS NOT NULL AND v_is_below THEN
+        CALL fencing_guard_end_entries(p_resource, p_entries, p_up_to, p_ended, v_session);
+    END IF;
+END
 //
 
 -- Follows the change of a fence, before its commit. It ends the statements that could commit again without a check, and
@@ -447,7 +458,7 @@ BEGIN
     DECLARE v_message VARCHAR(128);
     CALL fencing_guard_find_entry(p_entries, v_session);
     WHILE v_session IS NOT NULL DO
-        CALL fencing_guard_end_entries(p_resource, p_entries, p_ended, v_denied);
+        CALL fencing_guard_end_entries(p_resource, p_entries, NULL, p_ended, v_denied);
         IF p_millis <= 0 THEN
             SET v_message = CONCAT('session ', v_session, ' of an earlier holder can still commit',
                 IF(v_denied IS NULL, '', ': grant CONNECTION_ADMIN to this user, or end that session'));

@@ -256,7 +256,7 @@ abstract class ByDefaultContract {
                             error -> assertThat(error).hasStackTraceContaining("stock"));
         }
         assertThat(get(count("stock"))).isZero();
-        bank.inTransaction(account, () -> overtake(account).then(insertWithJooq(jooq, "booking")))
+        bank.underLock(account, () -> overtake(account).then(insertWithJooq(jooq, "booking")))
                 .block(PATIENCE);
         assertThat(stored()).isOne();
     }

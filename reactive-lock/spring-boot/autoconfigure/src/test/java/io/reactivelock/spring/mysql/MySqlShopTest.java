@@ -231,7 +231,6 @@ class MySqlShopTest {
     @DisplayName("rolls back the writes after DDL, which has freed the fence")
     void rollsBackWritesAfterDdl() {
         assertThatThrownBy(() -> inTransaction(() -> save(2).then(run("CREATE TABLE `" + sku + "` (id int)"))
-                        .then(overtake())
                         .then(note())))
                 .isInstanceOf(FencingGuardException.class)
                 .hasMessageContaining("ended before its commit");

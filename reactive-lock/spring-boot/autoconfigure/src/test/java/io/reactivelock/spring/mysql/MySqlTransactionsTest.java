@@ -3,6 +3,7 @@ package io.reactivelock.spring.mysql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.FencingGuardException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -25,12 +26,11 @@ class MySqlTransactionsTest extends MySqlShopTest {
     }
 
     @Test
-    @DisplayName("rolls back plain statements after a commit by the work")
+    @DisplayName("checks plain statements after a commit by the work")
     void rollsBackStatementsAfterACommitByTheWork() {
         assertThatThrownBy(
                         () -> inTransaction(() -> run("COMMIT").then(overtake()).then(note())))
-                .isInstanceOf(FencingGuardException.class)
-                .hasMessageContaining("ended before its commit");
+                .isInstanceOf(StaleTokenException.class);
 
         assertThat(stored()).isEqualTo("20 0");
     }
