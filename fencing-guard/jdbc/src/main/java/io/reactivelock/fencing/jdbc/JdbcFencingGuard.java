@@ -97,8 +97,9 @@ public final class JdbcFencingGuard implements FencingGuard {
     /**
      * Returns the pool with fenced connections. Threads without a lease use them as before.
      *
-     * <p>The first statement under a lease advances its fence, on the same connection. Each commit checks all leases of
-     * the thread, and a write in auto-commit gets a checked transaction. A statement is refused after the loss of a
+     * <p>The first statement under a lease advances its fence, on the same connection. A transaction enters all leases of
+     * the thread and is checked at its commit, and a write in auto-commit gets a checked transaction. The next holder ends
+     * the session of a transaction that stays open. A statement is refused after the loss of a
      * lease, and in a transaction that began before the lock. A rejection is an {@link SQLException} whose cause is the
      * {@link FencingException}.
      *

@@ -41,7 +41,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
     }
 
     /** Compares an application's write under a lease with a transaction that has no lease. */
-    final void assertLeasedRoundTrips(boolean isEnforced, int extra) {
+    final void assertLeasedRoundTrips(boolean isEnforced) {
         D own = empty();
         own.execute("CREATE TABLE leased (name varchar(80))");
         TcpProxy proxy = proxy();
@@ -61,8 +61,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         RoundTrips trips = new RoundTrips(proxy);
         try {
             // BEGIN, a statement and COMMIT, and the cost of borrowing, which depends on the driver
-            int limit = extra
-                    + 2
+            int limit = 2
                     + trips.fewest(
                             1,
                             () -> Mono.usingWhen(
@@ -265,7 +264,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         @ParameterizedTest
         @ValueSource(booleans = {false, true})
         void leasedTransactionTakesNoFurtherRoundTrip(boolean isEnforced) { // E23
-            assertLeasedRoundTrips(isEnforced, 0);
+            assertLeasedRoundTrips(isEnforced);
         }
 
         @Override
@@ -328,8 +327,8 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         }
 
         @Test
-        void leasedTransactionTakesOneFurtherRoundTrip() { // E23
-            assertLeasedRoundTrips(false, 1);
+        void leasedTransactionTakesNoFurtherRoundTrip() { // E23
+            assertLeasedRoundTrips(false);
         }
 
         @Override

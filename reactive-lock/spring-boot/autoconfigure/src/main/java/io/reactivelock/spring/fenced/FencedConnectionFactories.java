@@ -95,7 +95,7 @@ final class FencedConnectionFactories extends AbstractAdvisingBeanPostProcessor 
         return call.getMethod().getReturnType() == Flux.class ? connection.flux() : connection;
     }
 
-    /** REQUIRES_NEW and NOT_SUPPORTED share the transaction context of the transaction that they suspend. */
+    /** Spring can lose a connection that it has borrowed in the context of a transaction. */
     private CheckedConnections connections(Object factory) {
         return checked.computeIfAbsent(
                 factory,
