@@ -70,6 +70,22 @@ class ReleasedEntriesTest extends EntryFixture {
         assertThat(holder.ask(ENTER, SELL, UNITS)).isEqualTo("99");
     }
 
+    @Test
+    void enforceInstallsTheCheaperTriggersWhenTheTableIsUnused() {
+        GuardVersion.FIFTH.start(database);
+        database.execute("SELECT fencing_guard_enforce('item', 'sku')");
+        GuardVersion.CURRENT.start(database);
+        String enforce = "SELECT fencing_guard_enforce('item', 'sku')";
+        String slow = "SELECT count(*) FROM pg_trigger WHERE tgrelid = 'item'::regclass"
+                + " AND pg_get_triggerdef(oid) LIKE '%admits%'";
+        Terminal owner = open(database.factory());
+        Terminal holder = paused();
+
+        assertThat(owner.ask(enforce, slow)).isEqualTo("3");
+        holder.ask("COMMIT");
+        assertThat(owner.ask(enforce, slow)).isEqualTo("0");
+    }
+
     @ParameterizedTest
     @MethodSource("releases")
     void noStartWaitsForAnEnteredTransaction(GuardVersion release) {
