@@ -24,8 +24,8 @@ enum Accepted {
             "Its later transactions would run without a check."),
     OPEN_AT_CLOSE(
             Effect.ROLLED_BACK,
-            "A transaction that is open at `close()` is rolled back, also if the pool would keep it.",
-            "The next borrower would commit it without a check.");
+            "`close()` rolls back a transaction that the pool would keep or commit, and may restore auto-commit.",
+            "The pool or the next borrower would commit it without a check.");
 
     /** The way in which the contract lets a call differ. */
     enum Effect {
@@ -33,7 +33,7 @@ enum Accepted {
         UNCHECKED,
         /** The guard may refuse a valid holder's call. The other calls then behave as if it had not been made. */
         REFUSED,
-        /** A valid holder's connection may return without the transaction that a bare one keeps. */
+        /** A valid holder's connection may lose its open transaction at the close, and return in auto-commit. */
         ROLLED_BACK
     }
 

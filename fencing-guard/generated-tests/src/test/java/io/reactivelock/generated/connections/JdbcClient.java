@@ -33,7 +33,7 @@ final class JdbcClient implements Client<JdbcSide> {
     private final JdbcFencingGuard guard;
     private final Set<Connection> opened = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Set<Connection> used = Collections.newSetFromMap(new IdentityHashMap<>());
-    private String newSession;
+    private Settings newSession;
     private String newDriver;
     private int isolation;
 
@@ -116,18 +116,17 @@ final class JdbcClient implements Client<JdbcSide> {
         if (hasTransaction) {
             execute(connection, List.of(commits ? "COMMIT" : "ROLLBACK"));
         }
-        String settings = used.contains(connection.unwrap(driver.type)) ? changes(connection, asksDriver) : "";
-        if (!settings.isEmpty() || isAutoCommit != kind.isAutoCommit()) {
+        boolean isUsed = used.contains(connection.unwrap(driver.type));
+        String ofDriver = isUsed && asksDriver ? ofDriver(connection) : newDriver;
+        Settings session = isUsed ? ofSession(connection) : newSession;
+        if (!ofDriver.equals(newDriver) || !session.equals(newSession) || isAutoCommit != kind.isAutoCommit()) {
             restore(connection);
         }
         connection.clearWarnings();
-        return new Returned(kind.isAutoCommit() && !isAutoCommit, hasTransaction, settings);
-    }
-
-    private String changes(Connection connection, boolean asksDriver) throws SQLException {
-        String ofDriver = asksDriver ? ofDriver(connection) : newDriver;
-        String ofSession = ofSession(connection);
-        return (ofDriver.equals(newDriver) ? "" : ofDriver + " ") + (ofSession.equals(newSession) ? "" : ofSession);
+        return new Returned(
+                kind.isAutoCommit() && !(isAutoCommit && session.isAutoCommit()),
+                hasTransaction,
+                (ofDriver.equals(newDriver) ? "" : ofDriver + " ") + session.othersUnless(newSession));
     }
 
     private void restore(Connection connection) throws SQLException {
@@ -139,9 +138,9 @@ final class JdbcClient implements Client<JdbcSide> {
         }
         execute(connection, tables.restoring());
         connection.setAutoCommit(kind.isAutoCommit());
-        String left = changes(connection, true);
-        if (!left.isEmpty()) {
-            throw new SQLException("the connection keeps the settings " + left + " in place of " + newSession);
+        String left = ofDriver(connection) + ofSession(connection);
+        if (!left.equals(newDriver + newSession)) {
+            throw new SQLException("the connection keeps " + left + " in place of " + newDriver + newSession);
         }
     }
 
@@ -150,7 +149,7 @@ final class JdbcClient implements Client<JdbcSide> {
                 + ", catalog " + connection.getCatalog() + ", timeout " + connection.getNetworkTimeout();
     }
 
-    private String ofSession(Connection connection) throws SQLException {
+    private Settings ofSession(Connection connection) throws SQLException {
         String settings;
         try (PreparedStatement query = connection.prepareStatement(tables.settings());
                 ResultSet rows = query.executeQuery()) {
@@ -160,7 +159,7 @@ final class JdbcClient implements Client<JdbcSide> {
         if (driver.hasTransaction(connection)) {
             execute(connection, List.of("ROLLBACK"));
         }
-        return settings;
+        return Settings.parse(settings);
     }
 
     private static void execute(Connection connection, List<String> statements) throws SQLException {

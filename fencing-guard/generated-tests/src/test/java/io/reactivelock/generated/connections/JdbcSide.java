@@ -99,6 +99,14 @@ final class JdbcSide extends Side {
     }
 
     @Override
+    void rollBack() throws SQLException {
+        closeCursor();
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("ROLLBACK");
+        }
+    }
+
+    @Override
     void close() throws SQLException {
         try (connection) {
             closeCursor();

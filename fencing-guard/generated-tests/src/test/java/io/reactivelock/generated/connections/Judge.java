@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** Applies a law to the runs of a sequence. */
@@ -36,7 +37,7 @@ final class Judge<S extends Side> {
             return found(Law.TRANSPARENT, BREAKDOWN, valid, valid.outcomes.size() + 1, valid.breakdown);
         }
         IntPredicate isRefused = index ->
-                call(index).mayBe(Effect.REFUSED) && valid.outcomes.get(index).isRefusal();
+                index < size() && call(index).mayBe(Effect.REFUSED) && valid.outcomes.get(index).isRefusal();
         Run bare = runner.bare(sequence, isRefused);
         if (bare.breakdown != null) {
             return found(Law.TRANSPARENT, BREAKDOWN + " without the guard", bare, size(), bare.breakdown);
@@ -54,6 +55,11 @@ final class Judge<S extends Side> {
             }
         }
         if (!valid.contents.equals(bare.contents)) {
+            // HikariCP commits at the close if it has not seen a write
+            if (valid.contents.equals(runner.bare(sequence.withRollbacks(), isRefused).contents)) {
+                accept.accept(Accepted.OPEN_AT_CLOSE);
+                return compareReturns(valid, bare);
+            }
             String evidence = Tables.only(valid.contents, bare.contents) + ", but the bare driver leaves "
                     + Tables.only(bare.contents, valid.contents);
             return found(Law.TRANSPARENT, "other data at the end", valid, size(), evidence);
@@ -68,25 +74,25 @@ final class Judge<S extends Side> {
         if (valid.damage != null) {
             return found(Law.TRANSPARENT, "the pool gets a broken connection", valid, size(), valid.damage);
         }
-        if (transactions(valid) < transactions(bare)) {
+        long transactions = count(valid, Returned::hasTransaction) - count(bare, Returned::hasTransaction);
+        long manual = count(valid, Returned::isManual) - count(bare, Returned::isManual);
+        if (transactions < 0 || manual < 0) {
             accept.accept(Accepted.OPEN_AT_CLOSE);
         }
-        if (transactions(valid) > transactions(bare) || !settings(valid).equals(settings(bare))) {
+        // some drivers report a transaction only in auto-commit
+        if (manual > 0 || transactions + manual > 0 || !settings(valid).equals(settings(bare))) {
             String evidence = "the pool has " + valid.returned + ", but after the bare driver " + bare.returned;
             return found(Law.TRANSPARENT, "a connection returns in another state", valid, size(), evidence);
         }
         return Optional.empty();
     }
 
-    private static long transactions(Run run) {
-        return run.returned.stream().filter(Returned::hasTransaction).count();
+    private static long count(Run run, Predicate<Returned> fact) {
+        return run.returned.stream().filter(fact).count();
     }
 
     private static List<String> settings(Run run) {
-        return run.returned.stream()
-                .map(each -> each.isManual() + each.settings())
-                .sorted()
-                .toList();
+        return run.returned.stream().map(Returned::settings).sorted().toList();
     }
 
     private Optional<Finding> closed() {
@@ -117,6 +123,9 @@ final class Judge<S extends Side> {
         boolean isManual = false;
         for (int index = 0; index < size(); index++) {
             if (sequence.steps().get(index).side() == side) {
+                if (call(index).has(Trait.MANUAL) && call(index).topic() == Topic.TRANSACTIONS_AS_TEXT) {
+                    return true; // the driver may miss this change, and then skips the next one
+                }
                 boolean turnsOn = call(index).has(Trait.AUTOMATIC)
                         && run.outcomes.get(index).failure() == null;
                 isManual = call(index).has(Trait.MANUAL) || (isManual && !turnsOn);

@@ -104,12 +104,11 @@ final class R2dbcCalls {
         addMethod(SAVEPOINTS, "releaseSavepoint()", c -> c.releaseSavepoint("written"));
         add(
                 SAVEPOINTS,
-                "build begin, update, savepoint and commit at once, and run them",
+                "build begin, update and savepoint at once, run them, and commit",
                 s -> s.call(c -> Flux.concat(
                         c.beginTransaction(),
                         execute(s, UPDATE),
-                        c.createSavepoint("written"),
-                        c.commitTransaction())));
+                        c.createSavepoint("written"), Flux.defer(c::commitTransaction))));
     }
 
     private void addSettings() {

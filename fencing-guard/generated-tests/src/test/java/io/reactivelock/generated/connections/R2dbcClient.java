@@ -25,7 +25,7 @@ final class R2dbcClient implements Client<R2dbcSide> {
     private final FencedFactory fenced;
     private final Set<Object> used = ConcurrentHashMap.newKeySet();
     private final IsolationLevel isolation;
-    private final String newSession;
+    private final Settings newSession;
 
     R2dbcClient(Tables tables, Wrapping wrapping, String options) {
         this.tables = tables;
@@ -89,15 +89,14 @@ final class R2dbcClient implements Client<R2dbcSide> {
         Mono<Void> end = wasAutoCommit ? Mono.empty() : execute(connection, List.of(commits ? "COMMIT" : "ROLLBACK"));
         return end.then(Mono.defer(() -> {
             boolean isManual = !connection.isAutoCommit();
-            return changes(connection)
+            return ofSession(connection)
                     .delayUntil(settings ->
-                            settings.isEmpty() && !isManual && !asksDriver ? Mono.empty() : restore(connection))
-                    .map(settings -> new Returned(isManual, !wasAutoCommit && !isManual, settings));
+                            settings.equals(newSession) && !isManual && !asksDriver ? Mono.empty() : restore(connection))
+                    .map(settings -> new Returned(
+                            isManual || !settings.isAutoCommit(),
+                            !wasAutoCommit && !isManual,
+                            settings.othersUnless(newSession)));
         }));
-    }
-
-    private Mono<String> changes(Connection connection) {
-        return ofSession(connection).map(settings -> settings.equals(newSession) ? "" : settings);
     }
 
     private Mono<Void> restore(Connection connection) {
@@ -107,19 +106,20 @@ final class R2dbcClient implements Client<R2dbcSide> {
                                 ? Mono.empty()
                                 : Mono.from(connection.setTransactionIsolationLevel(isolation))),
                         execute(connection, tables.restoring()))
-                .then(changes(connection))
-                .flatMap(left -> left.isEmpty()
+                .then(ofSession(connection))
+                .flatMap(left -> left.equals(newSession)
                         ? Mono.empty()
                         : Mono.error(new IllegalStateException(
-                                "the connection keeps the settings " + left + " in place of " + newSession)));
+                                "the connection keeps " + left + " in place of " + newSession)));
     }
 
-    private Mono<String> ofSession(Connection connection) {
+    private Mono<Settings> ofSession(Connection connection) {
         return Flux.defer(() -> connection.createStatement(tables.settings()).execute())
                 .concatMap(result -> result.map((row, columns) -> R2dbcSide.describe(row)))
                 .single()
                 .map(settings -> settings + ", "
-                        + connection.getTransactionIsolationLevel().asSql());
+                        + connection.getTransactionIsolationLevel().asSql())
+.map(Settings::parse);
     }
 
     private static Mono<Void> execute(Connection connection, List<String> statements) {

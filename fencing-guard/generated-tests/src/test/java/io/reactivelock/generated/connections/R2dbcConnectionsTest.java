@@ -7,6 +7,7 @@ import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.PostgresExtension;
 import java.util.List;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The contract on each R2DBC driver. */
@@ -22,6 +23,7 @@ class R2dbcConnectionsTest {
     }
 
     @Nested
+    @Tag("full")
     class OnMariaDb extends OnDriver {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
@@ -32,6 +34,7 @@ class R2dbcConnectionsTest {
     }
 
     @Nested
+    @Tag("full")
     class OnMySql extends OnDriver {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);

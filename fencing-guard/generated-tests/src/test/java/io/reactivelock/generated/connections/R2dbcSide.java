@@ -170,6 +170,11 @@ final class R2dbcSide extends Side {
     }
 
     @Override
+    void rollBack() {
+        send(segments(statement("ROLLBACK").execute()));
+    }
+
+    @Override
     void close() {
         try {
             settle();

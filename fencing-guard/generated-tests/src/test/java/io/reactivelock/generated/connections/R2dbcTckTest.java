@@ -23,6 +23,7 @@ class R2dbcTckTest {
     }
 
     @Nested
+    @Tag("full")
     class OnMariaDb extends R2dbcTck {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
@@ -33,6 +34,7 @@ class R2dbcTckTest {
     }
 
     @Nested
+    @Tag("full")
     class OnMySql extends R2dbcTck {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);

@@ -40,6 +40,13 @@ record Sequence<S extends Side>(Setup<S> setup, boolean isFirstUse, int takeover
                 .toList();
     }
 
+    /** Returns this sequence with a rollback on each of its connections at the end. */
+    Sequence<S> withRollbacks() {
+        Call<S> rollback = Call.of(Topic.TRANSACTIONS, "roll back", Side::rollBack);
+        Stream<Step<S>> ends = steps.stream().map(Step::side).distinct().map(side -> new Step<>(side, rollback));
+        return new Sequence<>(setup, isFirstUse, takeover, Stream.concat(steps.stream(), ends).toList());
+    }
+
     boolean changesSettings() {
         return steps.stream().anyMatch(step -> step.call.topic().changesSettings());
     }

@@ -49,6 +49,9 @@ abstract class Side {
 
     abstract boolean isAutoCommit() throws Exception;
 
+    /** Closes the cursor, and sends a ROLLBACK as text. */
+    abstract void rollBack() throws Exception;
+
     /** Closes the cursor, and returns the connection to its pool. */
     abstract void close() throws Exception;
 }

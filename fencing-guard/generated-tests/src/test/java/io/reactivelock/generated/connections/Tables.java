@@ -183,13 +183,13 @@ final class Tables {
 
     /** Returns the statements with which each session starts. */
     List<String> opening() {
-        String update = "UPDATE item_# SET n = n + 1 WHERE id = 1";
         List<String> statements = new ArrayList<>(limits());
-        statements.addAll(bothSides(
-                isPostgres
-                        // the plan of a statement without a table is the same in every run
-                        ? "PREPARE prepared_# AS SELECT bump_#()"
-                        : "PREPARE prepared_# FROM '" + update + "'"));
+        if (isPostgres) {
+            statements.addAll(bothSides("PREPARE prepared_# AS SELECT bump_#()"));
+        } else {
+            statements.addAll(bothSides("PREPARE prepared_# FROM 'UPDATE item_# SET n = n + 1 WHERE id = 1'"));
+            statements.add("SET @opened = 1"); // a driver with a failover URL can replace its session in silence
+        }
         return statements;
     }
 
@@ -200,7 +200,7 @@ final class Tables {
                         : "SET innodb_lock_wait_timeout = " + LOCK_SECONDS + ", lock_wait_timeout = " + LOCK_SECONDS);
     }
 
-    /** Returns a query for all that a program or the guard can leave in a session. */
+    /** Returns a query for the {@link Settings} that a program or the guard can leave in a session. */
     String settings() {
         if (isPostgres) {
             return Stream.of(
@@ -213,15 +213,15 @@ final class Tables {
                     .map(name -> "current_setting('" + name + "'), ")
                     .collect(Collectors.joining(
                             "",
-                            "SELECT concat_ws(' ', current_user, ",
+                            "SELECT concat_ws(' ', 1, current_user, ",
                             "(SELECT count(*) FROM pg_cursors WHERE is_holdable), (SELECT count(*) FROM pg_locks"
                                     + " WHERE locktype = 'advisory' AND pid = pg_backend_pid()))"));
         }
         // reading a table fails after LOCK TABLES, and uses up the settings for the next transaction
         String prefix = pair().server() == Server.MYSQL ? "@@transaction_" : "@@tx_";
-        return "SELECT CONCAT_WS(' ', DATABASE(), CURRENT_ROLE(), @@autocommit + 0, " + prefix + "isolation, " + prefix
-                + "read_only, @@innodb_lock_wait_timeout, @@wait_timeout, @mine, COUNT(*), LAST_INSERT_ID(0)) FROM "
-                + home + ".probe";
+        return "SELECT CONCAT_WS(' ', @@autocommit + 0, DATABASE(), CURRENT_ROLE(), " + prefix + "isolation, " + prefix
+                + "read_only, @@innodb_lock_wait_timeout, @@wait_timeout, @mine, @opened, COUNT(*), LAST_INSERT_ID(0))"
+                + " FROM " + home + ".probe";
     }
 
     /** Returns the statements that give a session its first settings, with auto-commit. */
