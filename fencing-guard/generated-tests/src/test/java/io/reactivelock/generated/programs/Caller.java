@@ -2,6 +2,7 @@ package io.reactivelock.generated.programs;
 
 import static io.reactivelock.generated.Patience.await;
 
+import io.reactivelock.fencing.FencingException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -58,6 +59,16 @@ final class Caller {
 
     boolean wasInterrupted() {
         return interrupted.isDone();
+    }
+
+    /** Tells whether the guard has reported a definite failure. A framework may have wrapped that report. */
+    boolean wasRefused() {
+        for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+            if (cause instanceof FencingException) {
+                return Outcome.of(cause) == Outcome.FAILED;
+            }
+        }
+        return false;
     }
 
     @Nullable

@@ -10,16 +10,19 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
  * Runs programs on one database, one at a time, and judges them.
  *
  * <p>A first holder calls an entry point with the program as its work. When that call has ended, a next holder calls
- * the same entry point, and its work waits. The director reads the table inside that wait, and again at the end.
+ * the same entry point, and its work waits. The director reads the table inside that wait, and again at the end. If
+ * the program has let a {@link Usurper} advance the fence, the table must also stay as that usurper has read it.
  */
 final class Director implements AutoCloseable {
     private final Database database;
@@ -30,6 +33,7 @@ final class Director implements AutoCloseable {
     private final LockClient locks = LockClient.create(backend);
     private Instance first;
     private Instance other;
+    private @Nullable Usurper usurper;
     private int runs;
 
     private record Instance(Target target, Map<String, EntryPoint> entryPoints) {}
@@ -80,14 +84,25 @@ final class Director implements AutoCloseable {
                 + "\nThe smallest program with " + fault + ": " + smallest;
     }
 
+    /** Creates the usurper at its first use, because only some targets have its guard on their class path. */
+    private synchronized Usurper usurper() {
+        if (usurper == null) {
+            usurper = new Usurper(database);
+        }
+        return usurper;
+    }
+
     private void disconnect() {
         first.target().close();
         other.target().close();
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         disconnect();
+        if (usurper != null) {
+            usurper.close();
+        }
         await("the end of the lock client", locks.close());
     }
 
@@ -98,6 +113,7 @@ final class Director implements AutoCloseable {
         private final Scene scene = new Scene();
         private final Journal journal = new Journal();
         private final Caller caller = new Caller(first.target().canCancel(), this::takeOver);
+        private final SilentTakeover silentTakeover = new SilentTakeover(this::usurp);
         private final CompletableFuture<Void> nextMayCommit = new CompletableFuture<>();
 
         Run(Program program, int number) {
@@ -119,8 +135,10 @@ final class Director implements AutoCloseable {
 
         private Report play() {
             Outcome outcome = caller.call(first.entryPoints().get(program.entryPoint()), name, this::work);
+            Optional<List<Ledger.Row>> usurped = silentTakeover.end();
             scene.reach(Moment.CALL_END);
-            CompletableFuture<Mono<Void>> next = beginNext(name);
+            // the lock service knows nothing of the usurper's token, so the next holder needs another resource
+            CompletableFuture<Mono<Void>> next = beginNext(usurped.isPresent() ? name + "+" : name);
             List<Ledger.Row> read = ledger.rows(number);
             scene.reach(Moment.NEXT_READ);
             scene.settle();
@@ -135,12 +153,13 @@ final class Director implements AutoCloseable {
             } catch (RuntimeException e) {
                 return aborted(Fault.NEXT_HOLDER_FAILED, e);
             }
-            return judge(outcome, read, ledger.rows(number));
+            return judge(outcome, usurped, read, ledger.rows(number));
         }
 
         private Mono<Void> work(Statements statements) {
-            Leaves leaves = new Leaves(statements, row -> ledger.write(number, row), scene, journal);
-            return caller.limit(leaves.anchor().then(program.style().run(program.work(), leaves, caller::interrupt)))
+            Leaves leaves = new Leaves(statements, row -> ledger.write(number, row), scene, journal, silentTakeover);
+            return caller.limit(leaves.anchor(program.work())
+                            .then(program.style().run(program.work(), leaves, caller::interrupt)))
                     .doOnSuccess(done -> journal.noteWorkSucceeded())
                     .doFinally(signal -> scene.reach(Moment.WORK_END));
         }
@@ -151,6 +170,11 @@ final class Director implements AutoCloseable {
                 backend.endLease(name);
             }
             return possible;
+        }
+
+        private List<Ledger.Row> usurp() {
+            usurper().advance(name, backend.lastToken(name) + 1);
+            return ledger.rows(number);
         }
 
         /** Waits until the next holder is in its work or has failed, and returns its later result. */
@@ -171,7 +195,8 @@ final class Director implements AutoCloseable {
             return working.isDone() || call.isCompletedExceptionally() ? result : beginNext(nextName + "+");
         }
 
-        private Report judge(Outcome outcome, List<Ledger.Row> read, List<Ledger.Row> rows) {
+        private Report judge(
+                Outcome outcome, Optional<List<Ledger.Row>> usurped, List<Ledger.Row> read, List<Ledger.Row> rows) {
             Set<Integer> present = Ledger.numbers(rows);
             Set<Fault> faults = EnumSet.noneOf(Fault.class);
             if (!rows.stream().allMatch(Ledger.Row::checked)) {
@@ -180,26 +205,34 @@ final class Director implements AutoCloseable {
             if (rows.size() != read.size() || journal.hasConfirmedLate()) {
                 faults.add(Fault.LATE);
             }
+            if (usurped.isPresent() && rows.size() != usurped.get().size()) {
+                faults.add(Fault.STALE);
+            }
             if (outcome == Outcome.COMMITTED && !present.containsAll(journal.confirmed())) {
                 faults.add(Fault.FALSE_SUCCESS);
             }
-            if (outcome == Outcome.FAILED && present.contains(Ledger.ANCHOR)) {
+            // a usurper can end the session during its commit, and the driver's error then leaves the outcome open
+            boolean mayBeCutOff = usurped.isPresent() && journal.hasWorkSucceeded() && !caller.wasRefused();
+            if (outcome == Outcome.FAILED && !mayBeCutOff && present.contains(Ledger.ANCHOR)) {
                 faults.add(Fault.FALSE_FAILURE);
             }
-            if (outcome != Outcome.COMMITTED && journal.deservesCommit() && !caller.wasInterrupted()) {
+            boolean wasDisturbed = caller.wasInterrupted() || usurped.isPresent();
+            if (outcome != Outcome.COMMITTED && journal.deservesCommit() && !wasDisturbed) {
                 faults.add(Fault.NEEDLESS_FAILURE);
             }
             faults.retainAll(first.target().excludes(program.entryPoint()));
             String evidence = "outcome " + outcome + ", error " + caller.error() + "\nconfirmed " + journal.confirmed()
+                    + usurped.map(its -> ", read by the usurper " + Ledger.numbers(its))
+                            .orElse("")
                     + ", read by the next holder " + Ledger.numbers(read) + ", at the end " + present + ", unchecked "
                     + Ledger.numbers(rows.stream().filter(row -> !row.checked()).toList());
-            return new Report(faults, outcome, journal.hasStrayWrite(), evidence);
+            return new Report(faults, outcome, journal.hasStrayWrite(), usurped.isPresent(), evidence);
         }
 
         private Report aborted(Fault fault, RuntimeException cause) {
             String evidence = cause + "\nconfirmed " + journal.confirmed() + ", the work has "
                     + (scene.hasReached(Moment.WORK_END) ? "ended" : "not ended");
-            return new Report(EnumSet.of(fault), Outcome.UNKNOWN, journal.hasStrayWrite(), evidence);
+            return new Report(EnumSet.of(fault), Outcome.UNKNOWN, journal.hasStrayWrite(), false, evidence);
         }
     }
 }

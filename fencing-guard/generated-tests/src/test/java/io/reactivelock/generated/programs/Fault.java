@@ -6,6 +6,8 @@ enum Fault {
     UNCHECKED,
     /** A row appeared after the next holder's read, or a write that started after that read reported success. */
     LATE,
+    /** A row appeared after a usurper's advance and read, which only the database could have prevented. */
+    STALE,
     /** The call reported success, but a confirmed write is missing. */
     FALSE_SUCCESS,
     /** The call reported a definite failure, but its transaction has committed. */

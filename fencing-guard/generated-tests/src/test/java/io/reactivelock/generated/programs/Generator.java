@@ -15,18 +15,18 @@ final class Generator {
     private final Style style;
     private final List<Shape> shapes;
 
-    private Generator(long seed, Target target) {
+    private Generator(long seed, Target target, String entryPoint) {
         random = new SplittableRandom(seed);
         forms = target.forms();
         style = oneOf(target.styles());
         shapes = Stream.of(Shape.values())
-                .filter(style::has)
+                .filter(shape -> style.has(shape) && target.allows(entryPoint, shape))
                 .flatMap(shape -> Collections.nCopies(shape.weight(), shape).stream())
                 .toList();
     }
 
     static Program program(long seed, Target target, String entryPoint) {
-        return new Generator(seed, target).program(entryPoint);
+        return new Generator(seed, target, entryPoint).program(entryPoint);
     }
 
     private Program program(String entryPoint) {

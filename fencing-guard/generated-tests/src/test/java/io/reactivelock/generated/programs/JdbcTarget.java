@@ -177,6 +177,11 @@ final class JdbcTarget implements Target {
         });
     }
 
+    @Override
+    public boolean allows(String entryPoint, Shape shape) {
+        return shape != Shape.SILENT_TAKEOVER || !entryPoint.startsWith("write");
+    }
+
     /** On the data source, a statement outside the transaction has a checked one of its own. */
     @Override
     public Set<Fault> excludes(String entryPoint) {

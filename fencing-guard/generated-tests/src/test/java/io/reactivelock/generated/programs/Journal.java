@@ -48,6 +48,10 @@ final class Journal {
         return strayWrite;
     }
 
+    synchronized boolean hasWorkSucceeded() {
+        return workSucceeded;
+    }
+
     /** Tells whether the work gave the guard no reason to roll back. */
     synchronized boolean deservesCommit() {
         return workSucceeded && !mistake;

@@ -15,12 +15,19 @@ final class Leaves {
     private final IntFunction<Ledger.Write> writes;
     private final Scene scene;
     private final Journal journal;
+    private final SilentTakeover takeover;
 
-    Leaves(Statements statements, IntFunction<Ledger.Write> writes, Scene scene, Journal journal) {
+    Leaves(
+            Statements statements,
+            IntFunction<Ledger.Write> writes,
+            Scene scene,
+            Journal journal,
+            SilentTakeover takeover) {
         this.statements = statements;
         this.writes = writes;
         this.scene = scene;
         this.journal = journal;
+        this.takeover = takeover;
     }
 
     /** Returns the executor for the tasks of a style. */
@@ -28,8 +35,10 @@ final class Leaves {
         return scene;
     }
 
-    Mono<Void> anchor() {
-        return scene.counted(statements.write(Form.TEXT, writes.apply(Ledger.ANCHOR)));
+    /** Writes the anchor. A takeover at the start of the work precedes it, so that the first statement is stale. */
+    Mono<Void> anchor(Step work) {
+        Mono<Void> anchor = scene.counted(statements.write(Form.TEXT, writes.apply(Ledger.ANCHOR)));
+        return work.beginsWith(Shape.SILENT_TAKEOVER) ? takeover.run().then(anchor) : anchor;
     }
 
     /** Returns a step without parts. */
@@ -66,6 +75,7 @@ final class Leaves {
                 }
                 yield scene.counted(statements.call(step.call())).onErrorComplete(FencingGuardException.class);
             }
+            case SILENT_TAKEOVER -> scene.counted(takeover.run());
             default -> throw new AssertionError(step.shape() + " is no leaf");
         });
     }

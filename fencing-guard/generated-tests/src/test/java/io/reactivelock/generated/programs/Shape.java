@@ -25,6 +25,8 @@ enum Shape {
     HOP(Parts.NONE, 2),
     /** Calls a method of the connection that belongs to the guard, and ignores a refusal. */
     CONNECTION_CALL(Parts.NONE, 2),
+    /** Lets a {@link Usurper} advance the fence and read. The holder still believes in its lease. */
+    SILENT_TAKEOVER(Parts.NONE, 3),
     /** Builds a write, runs its part, and then sends the write. */
     EARLY_WRITE(Parts.ONE, 3),
     /** Executes, prepares or fetches, runs its part, and then reads the result, executes or fetches again. */

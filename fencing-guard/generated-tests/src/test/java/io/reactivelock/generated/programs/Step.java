@@ -19,6 +19,10 @@ record Step(Shape shape, Form form, Moment moment, ConnectionCall call, List<Ste
         return Stream.concat(Stream.of(shape), parts.stream().flatMap(Step::shapes));
     }
 
+    boolean beginsWith(Shape first) {
+        return shape == Shape.SEQUENCE ? part(0).beginsWith(first) : shape == first;
+    }
+
     int size() {
         return 1 + parts.stream().mapToInt(Step::size).sum();
     }

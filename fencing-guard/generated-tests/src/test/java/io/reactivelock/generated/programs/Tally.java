@@ -10,12 +10,14 @@ final class Tally {
     private int failed;
     private int committed;
     private int stray;
+    private int usurped;
 
     void add(Report report) {
         programs++;
         failed += report.faults().isEmpty() ? 0 : 1;
         committed += report.outcome() == Outcome.COMMITTED ? 1 : 0;
         stray += report.strayWrite() ? 1 : 0;
+        usurped += report.usurped() ? 1 : 0;
         report.faults().forEach(fault -> faults.merge(fault, 1, Integer::sum));
     }
 
@@ -33,7 +35,7 @@ final class Tally {
 
     @Override
     public String toString() {
-        return "%d of %d programs fail; %d commit, %d try to write after their work%s"
-                .formatted(failed, programs, committed, stray, faults.isEmpty() ? "" : "; " + faults);
+        return "%d of %d programs fail; %d commit, %d try to write after their work, %d meet a usurper%s"
+                .formatted(failed, programs, committed, stray, usurped, faults.isEmpty() ? "" : "; " + faults);
     }
 }

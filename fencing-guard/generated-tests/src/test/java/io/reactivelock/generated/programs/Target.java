@@ -29,6 +29,11 @@ interface Target extends AutoCloseable {
 
     List<Form> forms();
 
+    /** Tells whether programs of an entry point may have a shape. A usurper would wait in vain for a locked fence. */
+    default boolean allows(String entryPoint, Shape shape) {
+        return shape != Shape.SILENT_TAKEOVER;
+    }
+
     /** Returns the faults that the library rules out for an entry point. */
     default Set<Fault> excludes(String entryPoint) {
         return EnumSet.allOf(Fault.class);

@@ -3,7 +3,6 @@ package io.reactivelock.generated.programs;
 import io.reactivelock.LockClient;
 import io.reactivelock.generated.Database;
 import io.reactivelock.generated.Pair;
-import io.reactivelock.generated.Seeds;
 import io.reactivelock.generated.Server;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
@@ -57,24 +56,17 @@ class SpringProgramsTest {
         }
     }
 
-    abstract static class OnSpring extends GeneratedProgramsTest.OnServer {
+    abstract static class OnSpring extends FencedPoolPrograms {
         private final boolean isEnforced;
 
         OnSpring(Server server, boolean isEnforced) {
-            super(server);
+            super(server, 90);
             this.isEnforced = isEnforced;
         }
 
         @Override
         Stream<Pair> pairs() {
             return super.pairs().filter(pair -> !pair.isVertx());
-        }
-
-        /** Reads the number of programs for each pair. Only one seed in each round belongs to it. */
-        @Override
-        Seeds seeds() {
-            Seeds asked = Seeds.fromProperties("reactivelock.programs", 90);
-            return new Seeds(asked.first(), asked.count() * Pair.ALL.size(), asked.limit());
         }
 
         @Override

@@ -153,21 +153,13 @@ final class SpringTarget implements Target {
 
     @Override
     public List<Style> styles() {
-        return List.of(
-                new Managed(new ReactorStyle()), new Managed(new ReactorStyle()), new Managed(new CoroutineStyle()));
+        return List.of(new ReactorStyle(), new ReactorStyle(), new CoroutineStyle());
     }
 
-    /** Programs that leave the methods of the connection to Spring. */
-    private record Managed(Style style) implements Style {
-        @Override
-        public boolean has(Shape shape) {
-            return shape != Shape.CONNECTION_CALL && style.has(shape);
-        }
-
-        @Override
-        public Mono<Void> run(Step step, Leaves leaves, Runnable interrupt) {
-            return style.run(step, leaves, interrupt);
-        }
+    /** Programs leave the methods of the connection to Spring. */
+    @Override
+    public boolean allows(String entryPoint, Shape shape) {
+        return shape != Shape.CONNECTION_CALL;
     }
 
     @Override
