@@ -48,6 +48,7 @@ Init ==
 
 \* The owners of the entry's lock: a shared advisory lock on PostgreSQL, and a user-level lock on MySQL.
 Entered == {s \in Sessions : session[s].hasEntry}
+Procedures == {s \in Entered : session[s].kind = "procedure"}
 Signalled == {s \in Sessions : session[s].isSignalled}
 
 \* The shared owners of the lock that each change of the token needs exclusively. On MySQL it is the lock of an index
@@ -133,22 +134,22 @@ LockRow ==
        advance' = [step |-> "locked", token |-> token, isReleased |-> isReleased]
   /\ UNCHANGED <<fence, session, reader, faults>>
 
-\* Signals all entered sessions. The wait for them is the time before this step.
-Signal ==
-  LET ended == IF Is("nobodyIsEnded") THEN {} ELSE Entered
+\* Signals sessions to end. The wait for them is the time before this step.
+Signal(sessions) ==
+  LET ended == IF Is("nobodyIsEnded") THEN {} ELSE sessions
       isJust == \A s \in ended : Rises /\ session[s].token < advance.token
   IN /\ session' = [s \in Sessions |-> [session[s] EXCEPT !.isSignalled = @ \/ s \in ended]]
      /\ faults' = IF isJust THEN faults ELSE faults \union {"innocent"}
 
 Look ==
   /\ advance.step = "locked" /\ EndsSessions
-  /\ Signal /\ Reach("looked")
+  /\ Signal(Entered) /\ Reach("looked")
   /\ UNCHANGED <<fence, reader>>
 
-\* A session can enter and pass its check after the look. The change then waits for it in vain, and looks once more.
+\* A session can enter and pass its check after the look. The change then times out, and the advance looks once more.
 LookWhileBlocked ==
   /\ advance.step = "looked" /\ Sharers # {} /\ ~Is("noLookWhileBlocked")
-  /\ Signal
+  /\ Signal(Entered)
   /\ UNCHANGED <<fence, advance, reader>>
 
 Change ==
@@ -162,12 +163,12 @@ LooksAgain == ~OnPostgres /\ EndsSessions /\ ~Is("noSecondLook")
 
 LookAgain ==
   /\ advance.step = "changed" /\ LooksAgain
-  /\ Signal /\ Reach("lookedAgain")
+  /\ Signal(Procedures) /\ Reach("lookedAgain")
   /\ UNCHANGED <<fence, reader>>
 
 CommitAdvance ==
   /\ advance.step = IF LooksAgain THEN "lookedAgain" ELSE "changed"
-  /\ LooksAgain /\ ~Is("noWaitForTheEnd") => Signalled = {}
+  /\ LooksAgain /\ ~Is("noWaitForTheEnd") => Signalled \intersect Procedures = {}
   /\ fence' = [token |-> advance.token, isReleased |-> advance.isReleased]
   /\ advance' = NoAdvance
   /\ UNCHANGED <<session, reader, faults>>
