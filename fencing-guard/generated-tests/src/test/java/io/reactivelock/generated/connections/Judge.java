@@ -36,8 +36,9 @@ final class Judge<S extends Side> {
         if (valid.breakdown != null) {
             return found(Law.TRANSPARENT, BREAKDOWN, valid, valid.outcomes.size() + 1, valid.breakdown);
         }
-        IntPredicate isRefused = index ->
-                index < size() && call(index).mayBe(Effect.REFUSED) && valid.outcomes.get(index).isRefusal();
+        IntPredicate isRefused = index -> index < size()
+                && call(index).mayBe(Effect.REFUSED)
+                && valid.outcomes.get(index).isRefusal();
         Run bare = runner.bare(sequence, isRefused);
         if (bare.breakdown != null) {
             return found(Law.TRANSPARENT, BREAKDOWN + " without the guard", bare, size(), bare.breakdown);

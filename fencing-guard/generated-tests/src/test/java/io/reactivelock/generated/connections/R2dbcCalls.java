@@ -108,7 +108,8 @@ final class R2dbcCalls {
                 s -> s.call(c -> Flux.concat(
                         c.beginTransaction(),
                         execute(s, UPDATE),
-                        c.createSavepoint("written"), Flux.defer(c::commitTransaction))));
+                        c.createSavepoint("written"),
+                        Flux.defer(c::commitTransaction))));
     }
 
     private void addSettings() {

@@ -90,8 +90,9 @@ final class R2dbcClient implements Client<R2dbcSide> {
         return end.then(Mono.defer(() -> {
             boolean isManual = !connection.isAutoCommit();
             return ofSession(connection)
-                    .delayUntil(settings ->
-                            settings.equals(newSession) && !isManual && !asksDriver ? Mono.empty() : restore(connection))
+                    .delayUntil(settings -> settings.equals(newSession) && !isManual && !asksDriver
+                            ? Mono.empty()
+                            : restore(connection))
                     .map(settings -> new Returned(
                             isManual || !settings.isAutoCommit(),
                             !wasAutoCommit && !isManual,
@@ -119,7 +120,7 @@ final class R2dbcClient implements Client<R2dbcSide> {
                 .single()
                 .map(settings -> settings + ", "
                         + connection.getTransactionIsolationLevel().asSql())
-.map(Settings::parse);
+                .map(Settings::parse);
     }
 
     private static Mono<Void> execute(Connection connection, List<String> statements) {

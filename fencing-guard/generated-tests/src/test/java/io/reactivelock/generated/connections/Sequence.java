@@ -44,7 +44,8 @@ record Sequence<S extends Side>(Setup<S> setup, boolean isFirstUse, int takeover
     Sequence<S> withRollbacks() {
         Call<S> rollback = Call.of(Topic.TRANSACTIONS, "roll back", Side::rollBack);
         Stream<Step<S>> ends = steps.stream().map(Step::side).distinct().map(side -> new Step<>(side, rollback));
-        return new Sequence<>(setup, isFirstUse, takeover, Stream.concat(steps.stream(), ends).toList());
+        return new Sequence<>(
+                setup, isFirstUse, takeover, Stream.concat(steps.stream(), ends).toList());
     }
 
     boolean changesSettings() {

@@ -3,11 +3,9 @@ package io.reactivelock.fencing.jdbc;
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import static org.assertj.core.api.Assertions.catchThrowable;
-import java.util.concurrent.CopyOnWriteArrayList;
-import io.reactivelock.fencing.FencingGuardObserver;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
@@ -17,6 +15,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.Database;
@@ -27,8 +26,6 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import jakarta.persistence.EntityManagerFactory;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -40,7 +37,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -132,12 +129,15 @@ abstract class DataSourceContract {
 
     /** Advances as a successor would, while the holder still trusts its lease, as after a pause. */
     void overtake(Lease lease) {
-        successor().advance(lease.name(), Database.token(lease.token().value() + 1)).block(PATIENCE);
+        successor()
+                .advance(lease.name(), Database.token(lease.token().value() + 1))
+                .block(PATIENCE);
     }
 
     private R2dbcFencingGuard successor() {
         return R2dbcFencingGuard.create(
-                database.sessions(database.host(), database.port(), Map.of()), PATIENT.observer(new FencingGuardObserver() {
+                database.sessions(database.host(), database.port(), Map.of()),
+                PATIENT.observer(new FencingGuardObserver() {
                     @Override
                     public void sessionEnded(String name, long session) {
                         endedSessions.add(name + " " + session);
@@ -486,10 +486,12 @@ abstract class DataSourceContract {
 
     @Test
     void aTransactionCommitsInsideTheHoldersOwnWrite() throws SQLException { // W3
-        blocking.runWithLock(request, lease -> guard.write(resource, lease.token(), outer -> {
-            Writer.TRANSACTION.add(fenced, resource);
-            return true;
-        }));
+        blocking.runWithLock(
+                request,
+                lease -> guard.write(resource, lease.token(), outer -> {
+                    Writer.TRANSACTION.add(fenced, resource);
+                    return true;
+                }));
 
         assertThat(amount()).isOne();
     }
@@ -497,8 +499,10 @@ abstract class DataSourceContract {
     /** Creates a procedure that adds one, commits, runs a statement, and adds and commits again. */
     String committingProcedure(String between) {
         String name = "p_" + UUID.randomUUID().toString().replace("-", "");
-        String body = "BEGIN " + Writer.sql(resource) + "; COMMIT; " + between + "; " + Writer.sql(resource) + "; COMMIT; END";
-        database.execute("CREATE PROCEDURE " + name + "() " + (driver == Driver.POSTGRESQL ? "LANGUAGE plpgsql AS $$" + body + "$$" : body));
+        String body = "BEGIN " + Writer.sql(resource) + "; COMMIT; " + between + "; " + Writer.sql(resource)
+                + "; COMMIT; END";
+        database.execute("CREATE PROCEDURE " + name + "() "
+                + (driver == Driver.POSTGRESQL ? "LANGUAGE plpgsql AS $$" + body + "$$" : body));
         return "CALL " + name + "()";
     }
 
@@ -525,10 +529,11 @@ abstract class DataSourceContract {
     Lease sleepingProcedure(CompletableFuture<Throwable> failure) throws Exception {
         String call = committingProcedure(sleepInProcedure(600));
         CompletableFuture<Lease> holder = new CompletableFuture<>();
-        Future<Boolean> unused = Threads.PLATFORM.start(() -> failure.complete(catchThrowable(() -> blocking.runWithLock(request, lease -> {
-            holder.complete(lease);
-            new JdbcTemplate(fenced).execute(call);
-        }))));
+        Future<Boolean> unused = Threads.PLATFORM.start(() ->
+                failure.complete(catchThrowable(() -> blocking.runWithLock(request, lease -> {
+                    holder.complete(lease);
+                    new JdbcTemplate(fenced).execute(call);
+                }))));
         database.await("SELECT amount FROM balance WHERE resource = '" + resource + "'", 1);
         return holder.get();
     }
@@ -540,7 +545,9 @@ abstract class DataSourceContract {
         overtake(sleepingProcedure(failure));
 
         assertThat(failure.get())
-                .isInstanceOfSatisfying(FencingGuardException.class, e -> assertThat(e.isOutcomeUnknown()).isTrue());
+                .isInstanceOfSatisfying(
+                        FencingGuardException.class,
+                        e -> assertThat(e.isOutcomeUnknown()).isTrue());
         assertThat(amount()).isOne();
         assertThat(endedSessions).hasSize(1);
     }
@@ -550,13 +557,15 @@ abstract class DataSourceContract {
         use(database.host(), database.port(), 1, true);
         guard.verifySchema();
         try (Connection stray = pool.getConnection()) {
-            stray.createStatement().execute(driver == Driver.POSTGRESQL ? "SET search_path = pg_catalog" : "USE information_schema");
+            stray.createStatement()
+                    .execute(driver == Driver.POSTGRESQL ? "SET search_path = pg_catalog" : "USE information_schema");
         }
         FencingToken token = Database.token(7);
 
         guard.advance(resource, token).block(PATIENCE);
 
-        assertThat(guard.<String>write(resource, token, connection -> "written")).isEqualTo("written");
+        assertThat(guard.<String>write(resource, token, connection -> "written"))
+                .isEqualTo("written");
         assertThat(database.highest(resource)).isEqualTo(7);
     }
 

@@ -4,26 +4,26 @@ import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.sql.ResultSet;
-import java.sql.SQLException;
+import io.reactivelock.Lease;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.FencingGuardException;
-import java.util.Map;
-import java.util.List;
-import java.time.Duration;
-import reactor.core.publisher.Mono;
-import io.reactivelock.Lease;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testservers.MySqlDatabase;
 import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
+import reactor.core.publisher.Mono;
 
 /** The entries of a fenced data source that only MySQL and MariaDB have: named locks, and a check of its own. */
 abstract class MySqlDataSourceContract extends DataSourceContract {
@@ -40,13 +40,16 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
         MySqlGuardDatabase ofOther = new MySqlGuardDatabase(mySql.server(), other, mySql.root(), mySql.url());
         return R2dbcFencingGuard.create(
                         ofOther.sessions(mySql.host(), mySql.port(), Map.of()),
-                        FencingGuardOptions.defaults().lockTimeout(Duration.ofSeconds(1)).replyTimeout(PATIENCE))
+                        FencingGuardOptions.defaults()
+                                .lockTimeout(Duration.ofSeconds(1))
+                                .replyTimeout(PATIENCE))
                 .advance(resource, Database.token(lease.token().value() + 1));
     }
 
     /** Returns the advance of the earlier releases, which knows no entries. */
     private String releasedAdvance(Lease lease) {
-        return "CALL fencing_guard_advance('" + resource + "', " + (lease.token().value() + 1) + ", UNHEX('01'), 1)";
+        return "CALL fencing_guard_advance('" + resource + "', "
+                + (lease.token().value() + 1) + ", UNHEX('01'), 1)";
     }
 
     @Test
@@ -107,9 +110,13 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
             try (Connection connection = fenced.getConnection()) {
                 connection.setAutoCommit(false);
                 // the write has the row, so the check before the call can only lock the entry of the index
-                guard.write(resource, lease.token(), outer -> connection.createStatement().execute("CALL " + harmless + "()"));
+                guard.write(
+                        resource,
+                        lease.token(),
+                        outer -> connection.createStatement().execute("CALL " + harmless + "()"));
 
-                assertThatThrownBy(() -> database.execute(releasedAdvance(lease))).hasStackTraceContaining("Lock wait timeout");
+                assertThatThrownBy(() -> database.execute(releasedAdvance(lease)))
+                        .hasStackTraceContaining("Lock wait timeout");
                 connection.commit();
             }
         });
@@ -118,12 +125,13 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
     @Test
     void aTableWithTheTriggerOfAnEarlierReleaseAcceptsTheHolder() { // E17
         String table = "t_" + UUID.randomUUID().toString().replace("-", "");
-        mySql.root().execute(
-                "CREATE TABLE " + table + " (id VARCHAR(100))",
-                "CREATE TRIGGER fencing_guard_enforce_" + table + " AFTER INSERT ON " + table + " FOR EACH ROW"
-                        + " IF NOT EXISTS (SELECT 1 FROM fencing_guard WHERE resource = NEW.id"
-                        + " AND check_id = @fencing_guard_check AND check_session = CONNECTION_ID())"
-                        + " THEN SIGNAL SQLSTATE 'FG005' SET MYSQL_ERRNO = 31105; END IF");
+        mySql.root()
+                .execute(
+                        "CREATE TABLE " + table + " (id VARCHAR(100))",
+                        "CREATE TRIGGER fencing_guard_enforce_" + table + " AFTER INSERT ON " + table + " FOR EACH ROW"
+                                + " IF NOT EXISTS (SELECT 1 FROM fencing_guard WHERE resource = NEW.id"
+                                + " AND check_id = @fencing_guard_check AND check_session = CONNECTION_ID())"
+                                + " THEN SIGNAL SQLSTATE 'FG005' SET MYSQL_ERRNO = 31105; END IF");
         String insert = "INSERT INTO " + table + " VALUES ('" + resource + "')";
         try {
             assertThatThrownBy(() -> new JdbcTemplate(fenced).update(insert)).isInstanceOf(RuntimeException.class);
@@ -138,7 +146,8 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
 
     @Test
     void refusesToLockTablesAndLeavesThemFree() { // W3
-        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> new JdbcTemplate(fenced).execute("LOCK TABLES balance WRITE")))
+        assertThatThrownBy(() -> blocking.runWithLock(
+                        request, lease -> new JdbcTemplate(fenced).execute("LOCK TABLES balance WRITE")))
                 .isInstanceOf(FencingGuardException.class)
                 .hasMessageContaining("FOR UPDATE");
 
@@ -150,7 +159,8 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
         blocking.runWithLock(request, lease -> {
             try (Connection connection = fenced.getConnection();
                     Statement statement = connection.createStatement()) {
-                statement.executeUpdate("INSERT IGNORE INTO balance VALUES ('" + resource + "', 0, 0), ('" + resource + "+', 0, 0)");
+                statement.executeUpdate(
+                        "INSERT IGNORE INTO balance VALUES ('" + resource + "', 0, 0), ('" + resource + "+', 0, 0)");
 
                 assertThat(statement.getWarnings().getErrorCode()).isEqualTo(1062);
                 ResultSet count = statement.executeQuery("SELECT ROW_COUNT()");

@@ -4,24 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.fencing.FencingGuardException;
-import java.io.StringReader;
-import org.postgresql.copy.CopyManager;
-import org.postgresql.PGConnection;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.junit.jupiter.api.extension.ExtendWith;
-import io.reactivelock.testservers.PgBouncerExtension;
-import io.reactivelock.testservers.PgBouncer;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.testservers.PgBouncer;
+import io.reactivelock.testservers.PgBouncerExtension;
 import io.reactivelock.testservers.PostgresExtension;
 import java.io.ByteArrayInputStream;
+import java.io.StringReader;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyManager;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 class PostgresDataSourceTest extends DataSourceContract {
     @RegisterExtension
@@ -67,7 +67,8 @@ class PostgresDataSourceTest extends DataSourceContract {
         String call = committingProcedure(sleepInProcedure(0));
         try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), shared.schema(), "transaction")) {
             JdbcTemplate pooled = new JdbcTemplate(JdbcFencingGuard.create(new DriverManagerDataSource(
-                            "jdbc:postgresql://127.0.0.1:" + bouncer.port() + "/" + SERVER.server().database() + "?prepareThreshold=0",
+                            "jdbc:postgresql://127.0.0.1:" + bouncer.port() + "/"
+                                    + SERVER.server().database() + "?prepareThreshold=0",
                             SERVER.server().username(),
                             SERVER.server().password()))
                     .dataSource());
@@ -96,7 +97,8 @@ class PostgresDataSourceTest extends DataSourceContract {
                 }))
                 .isInstanceOf(StaleTokenException.class);
 
-        assertThat(database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'")).isOne();
+        assertThat(database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'"))
+                .isOne();
     }
 
     @Test

@@ -257,7 +257,9 @@ public final class ApplicationTransaction<C> {
 
     /** Runs a check that the application asks for. */
     public Mono<Void> ownCheck(Mono<Void> check) {
-        return entries.beforeOwnCheck().then(check).onErrorResume(e -> explain(UserStatement.NONE, e).flatMap(Mono::error));
+        return entries.beforeOwnCheck()
+                .then(check)
+                .onErrorResume(e -> explain(UserStatement.NONE, e).flatMap(Mono::error));
     }
 
     /** Checks the leases inside a transaction that something else commits next. */

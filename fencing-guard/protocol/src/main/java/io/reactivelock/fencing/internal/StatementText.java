@@ -25,7 +25,7 @@ public final class StatementText {
     private static final Pattern CALL = Pattern.compile(
             "(?:\\.\\s*+\\w*+|(?<![\\w$])(?!(?:select|from|join|on|where|and|or|not|in|exists|any|all|as|by|over|using"
                     + "|having|union|values|when|then|else|count|sum|min|max|avg|coalesce|lower|upper|cast|now|row_count|found_rows|last_insert_id"
-+ "|current_schema|current_database|current_setting|database|version)\\s*+\\()"
+                    + "|current_schema|current_database|current_setting|database|version)\\s*+\\()"
                     + "[\\w$\\P{ASCII}]++)\\s*+\\(",
             FLAGS);
 

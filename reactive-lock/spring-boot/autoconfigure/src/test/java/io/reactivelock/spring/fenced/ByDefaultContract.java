@@ -263,7 +263,9 @@ abstract class ByDefaultContract {
 
     @Test
     void staleHolderStillReadsOutsideATransaction() {
-        assertThat(bank.underLock(account, () -> overtake(account).then(count())).block(PATIENCE)).isEqualTo(0L);
+        assertThat(bank.underLock(account, () -> overtake(account).then(count()))
+                        .block(PATIENCE))
+                .isEqualTo(0L);
     }
 
     @Test
@@ -288,14 +290,13 @@ abstract class ByDefaultContract {
         ConnectionPool pool = application.getBean(ConnectionPool.class);
         // the holder's transaction outlives its lease, like that of a paused process
         Connection paused = get(guard.withLock(
-                        locks,
-                        LockRequest.of(account),
-                        lease -> pool.create()
-                                .delayUntil(connection -> Flux.from(connection.beginTransaction())
-                                        .thenMany(Flux.defer(() -> connection
-                                                .createStatement(update)
-                                                .execute()))
-                                        .concatMap(result -> result.getRowsUpdated()))));
+                locks,
+                LockRequest.of(account),
+                lease -> pool.create()
+                        .delayUntil(connection -> Flux.from(connection.beginTransaction())
+                                .thenMany(Flux.defer(
+                                        () -> connection.createStatement(update).execute()))
+                                .concatMap(result -> result.getRowsUpdated()))));
 
         bank.underLock(account, () -> client.sql(update).then()).block(PATIENCE);
 

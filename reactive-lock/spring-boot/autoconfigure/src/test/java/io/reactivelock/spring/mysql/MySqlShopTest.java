@@ -230,8 +230,8 @@ class MySqlShopTest {
     @Test
     @DisplayName("rolls back the writes after DDL, which has freed the fence")
     void rollsBackWritesAfterDdl() {
-        assertThatThrownBy(() -> inTransaction(() -> save(2).then(run("CREATE TABLE `" + sku + "` (id int)"))
-                        .then(note())))
+        assertThatThrownBy(() -> inTransaction(() ->
+                        save(2).then(run("CREATE TABLE `" + sku + "` (id int)")).then(note())))
                 .isInstanceOf(FencingGuardException.class)
                 .hasMessageContaining("ended before its commit");
 
