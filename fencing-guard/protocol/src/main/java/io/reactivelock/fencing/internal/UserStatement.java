@@ -85,7 +85,7 @@ public record UserStatement(
     /** Returns the mode of auto-commit that the only statement sets, or null for any other text. */
     public @Nullable Boolean autoCommit() {
         boolean isSwitch = has(StatementKind.AUTO_COMMIT_ON) || has(StatementKind.AUTO_COMMIT_OFF);
-        return isSwitch && kinds.size() == 1 ? has(StatementKind.AUTO_COMMIT_ON) : null;
+        return (isSwitch && kinds.size() == 1) ? has(StatementKind.AUTO_COMMIT_ON) : null;
     }
 
     /** Tells whether a transaction can end or begin with these statements. */
