@@ -26,7 +26,10 @@ class SimulationTest {
     private static final long SEEDS = Long.getLong("reactivelock.seeds", 1_000);
     private static final long CONTROL_SEEDS = 1_000;
     private static final long TRAFFIC_SEEDS = 200;
-    /** One control fails in only about one history of 300. The search stops at the first failure. */
+    /**
+     * One control fails in only about one history of 300. The search is sequential, because each part of a parallel one
+     * goes on until its own first failure.
+     */
     private static final long SEEDS_OF_A_RARE_CONTROL = 20_000;
 
     private static Simulation run(long seed, Guarding guarding, boolean withTimeline) {
@@ -102,10 +105,9 @@ class SimulationTest {
     @DisplayName("E1-E3, control: updates are lost without the guard, or with only a part of it")
     void losesUpdatesWithoutTheFullGuard(Guarding guarding) {
         OptionalLong broken = LongStream.range(0, SEEDS_OF_A_RARE_CONTROL)
-                .parallel()
                 .filter(seed -> run(seed, guarding, false).violations.stream()
                         .anyMatch(violation -> violation.startsWith("lost update")))
-                .findAny();
+                .findFirst();
         System.out.println(guarding + ": updates are lost, as with seed " + broken);
         assertThat(broken).isPresent();
     }
@@ -114,10 +116,9 @@ class SimulationTest {
     @DisplayName("B1, B16, D3, control: with clock faults and data loss, two leases of one lock overlap")
     void leasesOverlapWithClockFaultsAndDataLoss() {
         assertThat(LongStream.range(0, CONTROL_SEEDS)
-                        .parallel()
                         .filter(seed -> new Simulation(seed, FaultMix.ROUGH, Guarding.FENCED, false).run().overlaps > 0)
-                        .count())
-                .isPositive();
+                        .findFirst())
+                .isPresent();
     }
 
     @Test
@@ -139,10 +140,9 @@ class SimulationTest {
                 })
                 .isEmpty();
         assertThat(LongStream.range(0, TRAFFIC_SEEDS)
-                        .parallel()
                         .filter(seed ->
                                 new Simulation(seed, FaultMix.ONE_CONNECTION, Guarding.FENCED, false).run().losses > 0)
-                        .findAny())
+                        .findFirst())
                 .isPresent();
     }
 
@@ -165,11 +165,10 @@ class SimulationTest {
                 })
                 .isEmpty();
         assertThat(LongStream.range(0, CONTROL_SEEDS)
-                        .parallel()
                         .filter(seed ->
                                 new Simulation(seed, FaultMix.SILENT_SESSIONS, Guarding.FENCED, false).run().overlaps
                                         > 0)
-                        .findAny())
+                        .findFirst())
                 .isPresent();
     }
 }
