@@ -9,8 +9,10 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.testservers.PostgresServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("full")
 class JdbcPostgresTest extends AllContracts {
     @Override
     Store newStore() {

@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
@@ -26,6 +27,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Simulates permits, readers and writers in virtual time, with the faults of {@link ElectionSimulationTest}. */
 @DisplayName("Simulated permits")
+@Tag("full")
 class PermitsSimulationTest {
     private static final LockRequest TERMS = LockRequest.of("a").leaseTime(Duration.ofSeconds(3));
     private static final int LIMIT = 4;

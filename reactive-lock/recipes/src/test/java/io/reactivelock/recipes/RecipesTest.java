@@ -143,6 +143,7 @@ class RecipesTest {
     @Nested
     @Tag("real-time")
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("full")
     class OnRedis implements AllRecipes {
         @RegisterExtension
         static final RedisExtension REDIS = new RedisExtension();

@@ -2,8 +2,10 @@ package io.reactivelock.integration;
 
 import io.reactivelock.spi.LockBackend;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 
 @DisplayName("A LeaseLockRegistry on Redis")
+@Tag("full")
 class OnRedisTest extends OnStore {
     @Override
     LockBackend backend(Servers on) {

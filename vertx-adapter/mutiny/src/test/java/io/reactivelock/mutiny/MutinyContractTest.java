@@ -66,6 +66,7 @@ class MutinyContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("full")
     class OnRedis implements LockCancellationContract, LockQueueContract {
         private final String prefix = "mutiny-" + UUID.randomUUID();
 

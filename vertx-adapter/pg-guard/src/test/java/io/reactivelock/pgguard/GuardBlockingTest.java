@@ -22,7 +22,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The controls of {@code EventLoopBlockingTest} prove that the watched event loops detect blocking. */
 @DisplayName("G1: the guard blocks no event loop of Vert.x")
 @Tag("blocking-calls")
-@Tag("full")
 class GuardBlockingTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

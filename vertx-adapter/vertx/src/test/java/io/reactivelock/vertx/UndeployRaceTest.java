@@ -30,12 +30,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 @DisplayName("Acquires that race with the end of their verticle")
+@Tag("full")
 class UndeployRaceTest {
     private static final int RACES = Integer.getInteger("reactivelock.races", 10_000);
     private static final int NAMES = 8;

@@ -20,10 +20,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @DisplayName("Lettuce on the event loops of Vert.x")
+@Tag("full")
 class VertxEventLoopsTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

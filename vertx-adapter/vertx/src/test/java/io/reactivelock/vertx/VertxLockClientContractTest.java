@@ -15,6 +15,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -61,6 +62,7 @@ class VertxLockClientContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("full")
     class OnRedis implements LockClientContract, LockQueueContract {
         private final String prefix = "test-" + UUID.randomUUID();
 

@@ -1,5 +1,8 @@
 package io.reactivelock.fencing.r2dbc;
 
+import org.junit.jupiter.api.Tag;
+
+@Tag("full")
 class EnforceTest extends EnforceContract.OnPostgres {
     EnforceTest() {
         super(R2dbcSubject.onPostgres());

@@ -15,7 +15,6 @@ import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
@@ -24,7 +23,6 @@ import reactor.core.scheduler.Schedulers;
 /**
  * Uses r2dbc-mysql, because r2dbc-mariadb reads its version from the class path on an event loop at its first login.
  */
-@Tag("full")
 class MySqlBlockingTest implements BlockingCanary {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

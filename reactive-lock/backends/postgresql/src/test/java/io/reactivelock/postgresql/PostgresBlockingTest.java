@@ -17,13 +17,11 @@ import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.testservers.PostgresServer;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** G1: no call blocks the caller's or the driver's thread, including the first call. */
-@Tag("full")
 class PostgresBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: nothing blocks, on the pool or on the dedicated connection")

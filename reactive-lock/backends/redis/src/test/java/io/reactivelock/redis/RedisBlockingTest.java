@@ -24,13 +24,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** G1: no call blocks the caller's thread or Lettuce's, not even the first call. */
-@Tag("full")
 class RedisBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: nothing blocks with a URI")

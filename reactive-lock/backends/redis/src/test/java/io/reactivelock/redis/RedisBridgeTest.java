@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 /** A backend with a legacy key prefix. RedisRollingUpgradeTest in reactive-lock/integration-tests/upgrades adds a real old client. */
+@Tag("full")
 class RedisBridgeTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -21,10 +21,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Work that returns its response after its time limit, after its request has ended, or after a failed statement. */
+@Tag("full")
 class LateWorkTest extends ServedShop {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

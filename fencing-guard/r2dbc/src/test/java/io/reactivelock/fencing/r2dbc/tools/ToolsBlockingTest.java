@@ -9,13 +9,11 @@ import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-@Tag("full")
 class ToolsBlockingTest implements BlockingCanary {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -40,6 +41,7 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.r2dbc.core.DatabaseClient;
 
 @DisplayName("The guard's bean")
+@Tag("full")
 class FencingGuardBeanTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.ObjectProvider;
@@ -48,6 +49,7 @@ import reactor.util.retry.Retry;
 
 @DisplayName("An application with a database")
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("full")
 class GuardUseTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final PostgresServer SERVER = PostgresServer.shared();

@@ -9,6 +9,7 @@ import io.reactivelock.testservers.Ports;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -19,6 +20,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @DisplayName("The guard of a DataSource that Spring Boot configures")
+@Tag("full")
 class JdbcGuardConditionsTest {
     /** Takes the place of Boot's own configuration, which would give each other test of this module a DataSource. */
     @AutoConfiguration(

@@ -25,6 +25,7 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.ApplicationRunner;
@@ -45,6 +46,7 @@ import reactor.core.publisher.Mono;
 /** Starts and stops whole applications on a real Redis. */
 @DisplayName("The locks of an application")
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("full")
 class LockLifecycleTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -14,6 +14,7 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.Ports;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
@@ -24,6 +25,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** No server listens at these addresses, so a context that queries its database fails. */
 @DisplayName("The choice of MySQL or MariaDB")
+@Tag("full")
 class MySqlConditionsTest {
     private final String address = "://shop@127.0.0.1:" + Ports.free() + "/shop";
     private final ApplicationContextRunner runner = new ApplicationContextRunner()

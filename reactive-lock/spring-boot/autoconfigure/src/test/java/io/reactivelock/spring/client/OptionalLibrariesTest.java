@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -65,6 +66,7 @@ import reactor.core.publisher.Mono;
  * it. These tests load the module again, so that each use of a hidden class fails as it does in an application.
  */
 @DisplayName("Without optional libraries")
+@Tag("full")
 class OptionalLibrariesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String MODULE = "io.reactivelock.spring.";

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,6 +42,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 @DisplayName("Locks in the application's PostgreSQL")
+@Tag("full")
 class PostgresLockBeanTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest ITEM = LockRequest.of("item:1").waitTime(PATIENCE);

@@ -24,6 +24,7 @@ import net.javacrumbs.shedlock.core.LockingTaskExecutorListener;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
@@ -37,6 +38,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 @DisplayName("A @SchedulerLock job on two instances, with the starter's client in its provider bean")
+@Tag("full")
 class ShedLockJobTest {
     private final String id = "t" + UUID.randomUUID().toString().replace("-", "");
 

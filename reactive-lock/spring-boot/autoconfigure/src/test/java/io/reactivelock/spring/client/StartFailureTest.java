@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.UUID;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ import org.springframework.util.StringUtils;
 /** Checks the report that a user reads when the application does not start. */
 @DisplayName("A failed startup reports its cause and a remedy for")
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("full")
 class StartFailureTest {
     @Configuration(proxyBeanMethods = false)
     @ImportAutoConfiguration({RedisLockAutoConfiguration.class, ReactiveLockAutoConfiguration.class})

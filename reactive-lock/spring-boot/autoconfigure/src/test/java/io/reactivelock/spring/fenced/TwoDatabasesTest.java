@@ -19,6 +19,7 @@ import io.reactivelock.testservers.PostgresServer;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -37,6 +38,7 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Mono;
 
 /** Runs one application on two databases. Each repository is fenced in its own, and each lock names its guard. */
+@Tag("full")
 class TwoDatabasesTest {
     private static final String TAKE = "UPDATE counted SET units = units - 1 WHERE sku = :sku";
 

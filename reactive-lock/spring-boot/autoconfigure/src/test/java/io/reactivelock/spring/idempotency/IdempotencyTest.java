@@ -25,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.core.io.FileSystemResource;
@@ -42,6 +43,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 @DisplayName("Idempotent requests on PostgreSQL")
+@Tag("full")
 class IdempotencyTest implements TransactionContract {
     static final String FORM = "application/x-www-form-urlencoded";
 

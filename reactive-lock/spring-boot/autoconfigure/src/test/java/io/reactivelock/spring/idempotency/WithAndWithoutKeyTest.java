@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -37,6 +38,7 @@ import reactor.core.publisher.Sinks;
 
 @DisplayName("Handlers with and without a key on PostgreSQL")
 @Execution(ExecutionMode.SAME_THREAD) // some tests fill the limits
+@Tag("full")
 class WithAndWithoutKeyTest implements HandlerTable {
     private static RunningTill till;
 

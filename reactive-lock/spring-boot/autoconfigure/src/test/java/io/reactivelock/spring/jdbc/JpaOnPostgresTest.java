@@ -8,6 +8,7 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Qualifier;
@@ -24,6 +25,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("full")
 class JpaOnPostgresTest extends JpaContract {
     @Override
     String newDatabase() {

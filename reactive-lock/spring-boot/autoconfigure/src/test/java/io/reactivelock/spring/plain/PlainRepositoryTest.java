@@ -3,11 +3,13 @@ package io.reactivelock.spring.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.testservers.PostgresServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** Has a package of its own, because the application scans it for repositories. */
+@Tag("full")
 class PlainRepositoryTest {
     @EnableAutoConfiguration
     static class Shop {}

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Generated work in {@code @Locked} methods, with the default settings and on an enforced table. (E23) */
+@Tag("full")
 class SpringProgramsTest {
     @Nested
     class OnPostgres extends OnSpring {

@@ -13,6 +13,7 @@ import io.reactivelock.testservers.PostgresServer;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.data.r2dbc.test.autoconfigure.DataR2dbcTest;
@@ -23,6 +24,7 @@ import org.springframework.test.context.DynamicPropertySource;
 @DataR2dbcTest(properties = "reactive-lock.fencing.initialize-schema=always")
 @AutoConfigureReactiveLock
 @DisplayName("A test of the repositories")
+@Tag("full")
 class RepositorySliceTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
