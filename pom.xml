@@ -137,8 +137,12 @@
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-    <!-- tags of the excluded tests; -Dquick adds a tag, and -Dnightly or -Dtest exclude nothing -->
+    <!-- The default build excludes these tags, and -Dfull=only selects them, so every test runs in one of the two. -->
+    <full.groups>full | long</full.groups>
+    <!-- tags of the excluded tests; the default build and -Dquick add tags, and -Dnightly or -Dtest exclude nothing -->
     <excludedGroups>nightly</excludedGroups>
+    <!-- the command that prints the summary of the tests -->
+    <summary.command>report</summary.command>
     <!-- tags of the tests that run in a JVM of their own, under BlockHound -->
     <blocking.groups>blocking-calls</blocking.groups>
     <!-- Tests provoke errors, whose logs would hide a real failure. The logs go beside the reports. -->
@@ -660,109 +664,33 @@
             <detectJavaApiLink>false</detectJavaApiLink>
           </configuration>
         </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+          <configuration>
+            <java>
+              <palantirJavaFormat>
+                <version>${palantir-java-format.version}</version>
+                <formatJavadoc>false</formatJavadoc>
+              </palantirJavaFormat>
+              <removeUnusedImports/>
+              <importOrder/>
+            </java>
+          </configuration>
+        </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
-        <executions>
-          <execution>
-            <id>rules</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <requireJavaVersion>
-                  <version>[17,)</version>
-                </requireJavaVersion>
-                <requireMavenVersion>
-                  <version>[3.9,)</version>
-                </requireMavenVersion>
-                <dependencyConvergence/>
-                <requirePluginVersions/>
-                <banDuplicatePomDependencyVersions/>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <configuration>
-          <java>
-            <palantirJavaFormat>
-              <version>${palantir-java-format.version}</version>
-              <formatJavadoc>false</formatJavadoc>
-            </palantirJavaFormat>
-            <removeUnusedImports/>
-            <importOrder/>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>validate</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
-          <compilerArgs>
-            <!-- processing: Error Prone's processors claim no annotation; classfile: libraries omit annotations from
-                 their jars -->
-            <arg>-Xlint:all,-processing,-classfile</arg>
-            <arg>-Werror</arg>
-            <arg>-Xdoclint:${doclint.groups}</arg>
-            <arg>-Xdoclint/package:-io.reactivelock.internal,-io.reactivelock.shared.internal,-io.reactivelock.etcd.internal,-io.reactivelock.mongodb.internal,-io.reactivelock.fencing.internal,-io.reactivelock.fencing.internal.*,-io.reactivelock.fencing.r2dbc.internal,-io.reactivelock.fencing.mysql.internal,-io.reactivelock.sql.internal,-io.reactivelock.blocking.internal,-io.reactivelock.idempotency.internal,-io.reactivelock.spring.internal,-io.reactivelock.mutiny.internal,-io.reactivelock.vertx.internal,-io.reactivelock.pgguard.internal</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-          </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${error-prone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
+          <!-- The profile "full" has the linters. -->
+          <showWarnings>false</showWarnings>
         </configuration>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.module.args}</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xdoclint:-missing</arg>
-                <!-- without NullAway: an unexpected null fails its test anyway -->
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:OFF -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.module.args}</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -854,37 +782,162 @@
   </build>
 
   <profiles>
-    <!-- -Dpublished leaves out these modules -->
+    <!-- The default build. Any other profile of this pom turns it off, so none of them may be active without an
+         option. -->
     <profile>
-      <id>benchmarks</id>
+      <id>default</id>
+      <activation>
+        <activeByDefault>true</activeByDefault>
+      </activation>
+      <properties>
+        <excludedGroups>${full.groups},nightly</excludedGroups>
+        <summary.command>default</summary.command>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <!-- These tests are short, so a further JVM and its servers would cost more than they save. -->
+              <forkCount>1</forkCount>
+            </configuration>
+            <executions>
+              <!-- -Dfull=only runs this execution whole -->
+              <execution>
+                <id>blocking-calls</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- -Dfull adds the linters, the modules outside of the default build, and all tests but the nightly ones. Maven
+         cannot activate one profile by any of several options, so each option that needs these modules lists them. -->
+    <profile>
+      <id>full</id>
       <activation>
         <property>
-          <name>!published</name>
+          <name>full</name>
         </property>
       </activation>
       <modules>
         <module>benchmarks</module>
         <module>reactive-lock/integration-tests</module>
       </modules>
+      <build>
+        <!-- a separate folder, because the compiler would not lint the classes that another build has compiled -->
+        <directory>${project.basedir}/target/full</directory>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>3.7.0</version>
+            <executions>
+              <execution>
+                <id>rules</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireJavaVersion>
+                      <version>[17,)</version>
+                    </requireJavaVersion>
+                    <requireMavenVersion>
+                      <version>[3.9,)</version>
+                    </requireMavenVersion>
+                    <dependencyConvergence/>
+                    <requirePluginVersions/>
+                    <banDuplicatePomDependencyVersions/>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <showWarnings>true</showWarnings>
+              <compilerArgs>
+                <!-- processing: Error Prone's processors claim no annotation; classfile: libraries omit annotations
+                     from their jars -->
+                <arg>-Xlint:all,-processing,-classfile</arg>
+                <arg>-Werror</arg>
+                <arg>-Xdoclint:${doclint.groups}</arg>
+                <arg>-Xdoclint/package:-io.reactivelock.internal,-io.reactivelock.shared.internal,-io.reactivelock.etcd.internal,-io.reactivelock.mongodb.internal,-io.reactivelock.fencing.internal,-io.reactivelock.fencing.internal.*,-io.reactivelock.fencing.r2dbc.internal,-io.reactivelock.fencing.mysql.internal,-io.reactivelock.sql.internal,-io.reactivelock.blocking.internal,-io.reactivelock.idempotency.internal,-io.reactivelock.spring.internal,-io.reactivelock.mutiny.internal,-io.reactivelock.vertx.internal,-io.reactivelock.pgguard.internal</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${error-prone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.module.args}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xdoclint:-missing</arg>
+                    <!-- without NullAway: an unexpected null fails its test anyway -->
+                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:OFF -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.module.args}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
-    <!-- programs that are built from the sources and never installed; -Dpublished=only leaves them out -->
+    <!-- -Dfull=only, for .ci/run, leaves out the tests of the default build -->
     <profile>
-      <id>programs</id>
+      <id>only-full</id>
       <activation>
         <property>
-          <name>published</name>
-          <value>!only</value>
+          <name>full</name>
+          <value>only</value>
         </property>
       </activation>
-      <modules>
-        <module>reactive-lock/command</module>
-        <module>reactive-lock/spring-boot/example</module>
-        <module>vertx-adapter/example</module>
-      </modules>
+      <properties>
+        <groups>${full.groups}</groups>
+      </properties>
     </profile>
 
-    <!-- -Dquick runs only javac and JUnit, to try one change -->
+    <!-- -Dquick is for trying one change in any module. It leaves out the long tests. -->
     <profile>
       <id>quick</id>
       <activation>
@@ -892,40 +945,32 @@
           <name>quick</name>
         </property>
       </activation>
+      <modules>
+        <module>benchmarks</module>
+        <module>reactive-lock/integration-tests</module>
+      </modules>
       <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-        <enforcer.skip>true</enforcer.skip>
         <flatten.skip>true</flatten.skip>
         <excludedGroups>long,nightly</excludedGroups>
       </properties>
       <build>
-        <!-- a separate folder, so that the next full build still runs Error Prone on every class -->
+        <!-- ./demo and other scripts run their programs from this folder, and no other build changes it -->
         <directory>${project.basedir}/target/quick</directory>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <showWarnings>false</showWarnings>
-              <annotationProcessorPaths combine.self="override"/>
-            </configuration>
-            <executions>
-              <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs combine.self="override"/>
-                </configuration>
-              </execution>
-              <execution>
-                <id>default-testCompile</id>
-                <configuration>
-                  <compilerArgs combine.self="override"/>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
       </build>
+    </profile>
+
+    <!-- The scripts of the benchmarks build their programs with -Dmaven.test.skip. -->
+    <profile>
+      <id>without-tests</id>
+      <activation>
+        <property>
+          <name>maven.test.skip</name>
+        </property>
+      </activation>
+      <modules>
+        <module>benchmarks</module>
+        <module>reactive-lock/integration-tests</module>
+      </modules>
     </profile>
 
     <!-- -Dtest runs the tests that it names, whatever their tags, and prints their logs. Must follow the profile
@@ -937,6 +982,10 @@
           <name>test</name>
         </property>
       </activation>
+      <modules>
+        <module>benchmarks</module>
+        <module>reactive-lock/integration-tests</module>
+      </modules>
       <properties>
         <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <excludedGroups>none</excludedGroups>
@@ -951,6 +1000,10 @@
           <name>nightly</name>
         </property>
       </activation>
+      <modules>
+        <module>benchmarks</module>
+        <module>reactive-lock/integration-tests</module>
+      </modules>
       <properties>
         <excludedGroups>none</excludedGroups>
       </properties>
@@ -1017,8 +1070,7 @@
       </build>
     </profile>
 
-    <!-- -Dretest, for .ci/run, tests the classes of the last build again: no compiler, no linter, and reports of its
-         own -->
+    <!-- -Dretest tests the classes of the last build again, for example on another server: no compiler, no linter -->
     <profile>
       <id>retest</id>
       <activation>
@@ -1030,7 +1082,6 @@
         <spotless.check.skip>true</spotless.check.skip>
         <enforcer.skip>true</enforcer.skip>
         <maven.source.skip>true</maven.source.skip>
-        <surefire.reportNameSuffix>retest</surefire.reportNameSuffix>
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
       </properties>
       <build>

@@ -2,6 +2,7 @@
 # Shared by .ci/run and .ci/nightly. A step that fails is noted, and the summary repeats the note at the end.
 since=$(date -u +%FT%TZ)
 problems=()
+trap 'problems+=("to finish: the run was interrupted, and the counts are incomplete"); finish' INT TERM
 
 # summary COMMAND [ARGUMENT...], with the classes in $summary_classes
 summary() {

@@ -12,15 +12,6 @@
   <name>Benchmarks</name>
   <description>Measurements and stress tests of the product; never published</description>
 
-  <modules>
-    <module>model</module>
-    <module>races</module>
-    <module>demo</module>
-    <module>chaos</module>
-    <module>mutations</module>
-    <module>speed</module>
-  </modules>
-
   <properties>
     <!-- no module-info requires this name -->
     <module.name>io.reactivelock.unpublished</module.name>
@@ -31,6 +22,8 @@
     <cyclonedx.skip>true</cyclonedx.skip>
     <gpg.skip>true</gpg.skip>
     <doclint.groups>all/protected,-missing</doclint.groups>
+    <!-- The default build runs no test of these modules, so -Dfull=only runs those with any tag or none. -->
+    <full.groups>any() | none()</full.groups>
   </properties>
 
   <dependencyManagement>
@@ -48,4 +41,24 @@
       </dependency>
     </dependencies>
   </dependencyManagement>
+
+  <profiles>
+    <!-- -Dpublished leaves out these modules -->
+    <profile>
+      <id>unpublished</id>
+      <activation>
+        <property>
+          <name>!published</name>
+        </property>
+      </activation>
+      <modules>
+        <module>model</module>
+        <module>races</module>
+        <module>demo</module>
+        <module>chaos</module>
+        <module>mutations</module>
+        <module>speed</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

@@ -38,5 +38,19 @@
         <module>generated-tests</module>
       </modules>
     </profile>
+
+    <!-- -Dpublished=only leaves out the example -->
+    <profile>
+      <id>example</id>
+      <activation>
+        <property>
+          <name>published</name>
+          <value>!only</value>
+        </property>
+      </activation>
+      <modules>
+        <module>example</module>
+      </modules>
+    </profile>
   </profiles>
 </project>

@@ -116,7 +116,7 @@ jobs:
             keep: '**/target/surefire-reports/'
           - name: model
             minutes: 350
-            run: ./mvnw --batch-mode -pl benchmarks/model verify -Dmodel.long=true
+            run: ./mvnw --batch-mode -pl benchmarks/model verify -Dnightly -Dmodel.long=true
             keep: benchmarks/model/target/surefire-reports/
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1

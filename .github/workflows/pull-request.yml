@@ -40,7 +40,7 @@ jobs:
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: test-reports-${{ matrix.java }}
-          path: '**/target/surefire-reports/'
+          path: '**/surefire-reports/'
           retention-days: 7
 
   install:

@@ -13,17 +13,6 @@
   <name>Integration tests</name>
   <description>Tests of the repository and of what users build on it; never published</description>
 
-  <modules>
-    <module>summary</module>
-    <module>releases</module>
-    <module>published</module>
-    <module>modules</module>
-    <module>pages</module>
-    <module>upgrades</module>
-    <module>compatibility</module>
-    <module>consumers</module>
-  </modules>
-
   <properties>
     <!-- no module-info requires this name -->
     <module.name>io.reactivelock.unpublished</module.name>
@@ -34,6 +23,8 @@
     <cyclonedx.skip>true</cyclonedx.skip>
     <gpg.skip>true</gpg.skip>
     <doclint.groups>all/protected,-missing</doclint.groups>
+    <!-- The default build runs no test of these modules, so -Dfull=only runs those with any tag or none. -->
+    <full.groups>any() | none()</full.groups>
   </properties>
 
   <dependencyManagement>
@@ -51,4 +42,25 @@
       </dependency>
     </dependencies>
   </dependencyManagement>
+
+  <profiles>
+    <!-- -Dpublished leaves out these modules -->
+    <profile>
+      <id>unpublished</id>
+      <activation>
+        <property>
+          <name>!published</name>
+        </property>
+      </activation>
+      <modules>
+        <module>releases</module>
+        <module>published</module>
+        <module>modules</module>
+        <module>pages</module>
+        <module>upgrades</module>
+        <module>compatibility</module>
+        <module>consumers</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

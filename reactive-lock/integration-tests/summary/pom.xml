@@ -45,6 +45,7 @@
               <mainClass>io.reactivelock.summary.SummaryAtExit</mainClass>
               <arguments>
                 <argument>${project.build.outputDirectory}</argument>
+                <argument>${summary.command}</argument>
                 <argument>${maven.multiModuleProjectDirectory}</argument>
                 <argument>${maven.build.timestamp}</argument>
               </arguments>

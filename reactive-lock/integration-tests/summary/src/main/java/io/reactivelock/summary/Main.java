@@ -10,8 +10,8 @@ import java.util.List;
  *
  * <pre>
  * report  ROOT SINCE [PROBLEM...]   prints the summary; exits with 1 after a failure, a problem, or no test at all
- * slowest ROOT SINCE                prints the slowest classes
- * retest  ROOT SINCE                prints the module and the name of each class that needs a fetched server
+ * default ROOT SINCE [PROBLEM...]   does the same for the default build, and says what it left out
+ * missed  ROOT SINCE                prints the classes that lacked a server; exits with 1 if there are any
  * </pre>
  */
 public final class Main {
@@ -24,14 +24,16 @@ public final class Main {
         Summary summary = new Summary(Report.below(Path.of(args[1]), Instant.parse(args[2])));
         List<String> problems = List.of(args).subList(3, args.length);
         switch (args[0]) {
-            case "report" -> {
-                summary.report(problems).forEach(System.out::println);
+            case "report", "default" -> {
+                summary.report(args[0].equals("default"), problems).forEach(System.out::println);
                 System.exit(summary.isGreen() && problems.isEmpty() ? 0 : 1);
             }
-            case "slowest" -> summary.slowest().forEach(System.out::println);
-            case "retest" -> summary.retest().forEach(System.out::println);
+            case "missed" -> {
+                summary.missed().forEach(System.out::println);
+                System.exit(summary.missed().isEmpty() ? 0 : 1);
+            }
             default ->
-                throw new IllegalArgumentException("The command must be report, slowest or retest, but was " + args[0]);
+                throw new IllegalArgumentException("The command must be report, default or missed, but was " + args[0]);
         }
     }
 }

@@ -29,9 +29,6 @@ import org.xml.sax.SAXException;
  * @param emulated whether the class started the emulator of MongoDB, which then serves its whole JVM
  */
 record Report(String file, String type, double seconds, boolean emulated, List<TestResult> tests) {
-    /** The suffix of the profile "retest". */
-    private static final String RETEST = "retest";
-
     /** MongoServer prints this line. */
     private static final String EMULATOR = "Tests use an emulator of MongoDB";
 
@@ -51,7 +48,7 @@ record Report(String file, String type, double seconds, boolean emulated, List<T
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 String path = root.relativize(file).toString().replace('\\', '/');
-                if (path.matches(".+?/target/(quick/)?surefire-reports/TEST-[^/]+\\.xml")
+                if (path.matches(".+?/target/(quick/|full/)?surefire-reports/TEST-[^/]+\\.xml")
                         && path.indexOf("/target/") == path.lastIndexOf("/target/") // no project that a test has built
                         && !attributes.lastModifiedTime().toInstant().isBefore(since)) {
                     reports.add(read(file, path));
@@ -67,26 +64,25 @@ record Report(String file, String type, double seconds, boolean emulated, List<T
         return file.substring(0, file.indexOf("/target/"));
     }
 
-    boolean isRetest() {
-        return file.endsWith("-" + RETEST + ".xml");
-    }
-
     private static Report read(Path file, String path) throws IOException {
+        String name = path.replaceFirst(".*/TEST-(.+)\\.xml", "$1");
         Element suite;
         try {
             suite = DocumentBuilderFactory.newInstance()
                     .newDocumentBuilder()
                     .parse(file.toFile())
                     .getDocumentElement();
-        } catch (ParserConfigurationException | SAXException e) {
+        } catch (SAXException e) { // an interrupted build may leave half a report
+            TestResult unknown = new TestResult(name, "*", Outcome.FAILED, "The report is incomplete: " + e);
+            return new Report(path, name, 0, false, List.of(unknown));
+        } catch (ParserConfigurationException e) {
             throw new IOException("The report " + path + " cannot be read.", e);
         }
-        Path log = file.resolveSibling(path.replaceFirst(".*/TEST-(.+)\\.xml", "$1-output.txt"));
         return new Report(
                 path,
-                type(suite.getAttribute("name")),
+                suite.getAttribute("name"),
                 Double.parseDouble(suite.getAttribute("time")),
-                startedEmulator(log),
+                startedEmulator(file.resolveSibling(name + "-output.txt")),
                 elements(suite, "testcase").map(Report::result).toList());
     }
 
@@ -100,7 +96,7 @@ record Report(String file, String type, double seconds, boolean emulated, List<T
     }
 
     private static TestResult result(Element test) {
-        String type = type(test.getAttribute("classname"));
+        String type = test.getAttribute("classname");
         String name = test.getAttribute("name");
         return Stream.concat(elements(test, "failure"), elements(test, "error"))
                 .map(failure ->
@@ -125,10 +121,6 @@ record Report(String file, String type, double seconds, boolean emulated, List<T
     private static String text(Element element, String otherwise) {
         String text = element.getTextContent().strip();
         return text.isEmpty() ? otherwise : text;
-    }
-
-    private static String type(String name) {
-        return name.replace("(" + RETEST + ")", "");
     }
 
     private static Stream<Element> elements(Element parent, String name) {

@@ -2,50 +2,39 @@ package io.reactivelock.summary;
 
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
-import static java.util.stream.Collectors.toSet;
 
 import io.reactivelock.summary.TestResult.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The results of one build, and of its retest. A retest replaces the earlier results of its classes. */
+/** The results of one build, or of both steps of the gate. */
 final class Summary {
     private static final int SHOWN = 20;
+    private static final int SLOWEST = 10;
     private static final int LINES_OF_A_FAILURE = 6;
     private static final int LONGEST_LINE = 300;
 
-    private record Entry(Report report, TestResult test) {
-        /** A nested class that a test inherits has the name of its contract, and cannot be selected by that name. */
-        String selector() {
-            return test.type().startsWith(report.type() + "$") ? test.type() : report.type();
-        }
+    private static final String LEFT_OUT =
+            "Left out: linters, slow tests, stores other than one Redis and one PostgreSQL,"
+                    + " and tools. -Dfull adds them.";
 
-        String key() {
-            return report.module() + " " + selector();
-        }
-    }
+    /** Matches the one reason for a skip that no fetched server removes. */
+    private static final Pattern NEWER_JAVA = Pattern.compile("needs? Java \\d+");
+
+    private record Entry(Report report, TestResult test) {}
 
     private final List<Report> reports;
     private final List<Entry> entries;
 
     Summary(List<Report> reports) {
         this.reports = reports;
-        List<Entry> all = reports.stream()
+        entries = reports.stream()
                 .flatMap(report -> report.tests().stream().map(test -> new Entry(report, test)))
-                .toList();
-        Set<String> retested = all.stream()
-                .filter(entry -> entry.report().isRetest())
-                .map(Entry::key)
-                .collect(toSet());
-        entries = all.stream()
-                .filter(entry -> entry.report().isRetest()
-                        || entry.test().outcome() == Outcome.FAILED
-                        || !retested.contains(entry.key()))
                 .toList();
     }
 
@@ -53,25 +42,35 @@ final class Summary {
         return count(Outcome.PASSED) > 0 && count(Outcome.FAILED) == 0;
     }
 
-    /** Returns the module and the name of each class that skipped a test, ran on the emulator, or tests Redis. */
-    List<String> retest() {
-        Set<String> emulated = emulated().collect(toSet());
-        return entries.stream()
-                .filter(entry -> entry.test().outcome() == Outcome.SKIPPED
-                        || emulated.contains(entry.report().module())
-                        || entry.selector().toLowerCase(Locale.ROOT).contains("redis"))
-                .map(Entry::key)
+    /**
+     * Returns the classes that skipped a test or started the emulator, with the reason. The gate runs no test of the
+     * default build again, so these would never meet their server.
+     */
+    List<String> missed() {
+        return Stream.concat(
+                        with(Outcome.SKIPPED)
+                                .filter(entry -> !NEWER_JAVA
+                                        .matcher(entry.test().reason())
+                                        .find())
+                                .map(entry -> entry.test().type() + ": "
+                                        + entry.test().reason()),
+                        reports.stream()
+                                .filter(Report::emulated)
+                                .map(report -> report.type() + ": ran on an emulator of MongoDB"))
                 .distinct()
                 .toList();
     }
 
-    List<String> slowest() {
+    private List<String> slowest() {
+        if (reports.isEmpty()) {
+            return List.of();
+        }
         return Stream.concat(
                         Stream.of("", "Slowest classes:"),
                         reports.stream()
                                 .sorted(Comparator.comparingDouble(Report::seconds)
                                         .reversed())
-                                .limit(SHOWN)
+                                .limit(SLOWEST)
                                 .map(report -> String.format(
                                         Locale.ROOT,
                                         "%6.0f s  %s  %s",
@@ -84,11 +83,16 @@ final class Summary {
     /**
      * Returns the lines of the summary. Failures come last, before the counts.
      *
+     * @param byDefault whether the build was the default one, which leaves out tests
      * @param problems failures outside of tests, such as a server that was not fetched
      */
-    List<String> report(List<String> problems) {
-        List<String> lines = new ArrayList<>(List.of(""));
+    List<String> report(boolean byDefault, List<String> problems) {
+        List<String> lines = new ArrayList<>(slowest());
+        lines.add("");
         lines.addAll(gaps());
+        if (byDefault) {
+            lines.add(LEFT_OUT);
+        }
         with(Outcome.FAILED).limit(SHOWN).flatMap(Summary::failure).forEach(lines::add);
         problems.forEach(problem -> lines.add("FAILED " + problem));
         // a red run never ends with "0 failed"
@@ -125,11 +129,7 @@ final class Summary {
     }
 
     private Stream<String> emulated() {
-        return entries.stream()
-                .map(Entry::report)
-                .filter(Report::emulated)
-                .map(Report::module)
-                .distinct();
+        return reports.stream().filter(Report::emulated).map(Report::module).distinct();
     }
 
     private Stream<Entry> with(Outcome outcome) {

@@ -24,7 +24,7 @@ class SummaryTest {
         write("core", "a.LockTest", test("a.LockTest", ""), test("a.LockTest", WRONG), test("a.LockTest", NO_ETCD));
 
         assertThat(summary().isGreen()).isFalse();
-        assertThat(summary().report(List.of()))
+        assertThat(summary().report(false, List.of()))
                 .contains("    1 skipped: etcd is not on the PATH")
                 .endsWith(
                         "FAILED LockTest.works",
@@ -44,7 +44,7 @@ class SummaryTest {
                 test("a.TlsTest", aborted.formatted("A")),
                 test("a.TlsTest", aborted.formatted("B")));
 
-        assertThat(summary().report(List.of())).contains("    2 skipped: no TLS");
+        assertThat(summary().report(false, List.of())).contains("    2 skipped: no TLS");
     }
 
     @Test
@@ -52,7 +52,7 @@ class SummaryTest {
         write("core", "a.LockTest", test("a.LockTest", ""));
 
         assertThat(summary().isGreen()).isTrue();
-        assertThat(summary().report(List.of("to fetch etcd")))
+        assertThat(summary().report(false, List.of("to fetch etcd")))
                 .endsWith("FAILED to fetch etcd", "1 passed, 1 failed, 0 skipped");
     }
 
@@ -62,37 +62,49 @@ class SummaryTest {
                 write("core", "a.OldTest", test("a.OldTest", "")), FileTime.from(START.minusSeconds(1)));
         write("consumers/target/project", "a.UserTest", test("a.UserTest", ""));
 
-        assertThat(summary().report(List.of())).endsWith("0 passed, 0 failed, 0 skipped");
+        assertThat(summary().report(false, List.of())).endsWith("0 passed, 0 failed, 0 skipped");
         assertThat(summary().isGreen()).isFalse();
     }
 
     @Test
-    void retestsSkippedEmulatedAndRedisClasses() throws IOException {
+    void namesTheClassesThatLackedAServer() throws IOException {
         write("core", "a.LockTest", test("a.LockTest", ""));
         write("core", "a.StoresTest", test("a.StoresTest$OnPostgres", ""), test("a.StoresTest$OnEtcd", NO_ETCD));
-        write("core", "a.EtcdTest", test("a.Contract$Waiters", NO_ETCD));
-        write("core", "a.redis.QueueTest", test("a.redis.QueueTest", ""));
-        write("mongodb", "a.SecondTest", test("a.SecondTest", ""));
-        Path first = write("mongodb", "a.FirstTest", test("a.FirstTest", ""));
-        Files.writeString(first.resolveSibling("a.FirstTest-output.txt"), "Tests use an emulator of MongoDB, there\n");
+        write("core", "a.ThreadsTest", test("a.ThreadsTest", "<skipped message='virtual threads need Java 21'/>"));
+        Path mongo = write("mongodb", "a.MongoTest", test("a.MongoTest", ""));
+        Files.writeString(mongo.resolveSibling("a.MongoTest-output.txt"), "Tests use an emulator of MongoDB, there\n");
 
-        assertThat(summary().retest())
-                .containsExactlyInAnyOrder(
-                        "core a.StoresTest$OnEtcd",
-                        "core a.EtcdTest",
-                        "core a.redis.QueueTest",
-                        "mongodb a.FirstTest",
-                        "mongodb a.SecondTest");
-        assertThat(summary().report(List.of())).contains("      mongodb ran on an emulator of MongoDB");
+        assertThat(summary().missed())
+                .containsExactly(
+                        "a.StoresTest$OnEtcd: etcd is not on the PATH", "a.MongoTest: ran on an emulator of MongoDB");
+        assertThat(summary().report(false, List.of())).contains("      mongodb ran on an emulator of MongoDB");
     }
 
     @Test
-    void retestReplacesItsOwnClassesAndHidesNoFailure() throws IOException {
-        write("core", "a.EtcdTest", test("a.EtcdTest", NO_ETCD), test("a.EtcdTest", WRONG));
-        write("core", "a.ForgottenTest", test("a.ForgottenTest", NO_ETCD));
-        write("core", "a.EtcdTest-retest", test("a.EtcdTest(retest)", ""), test("a.EtcdTest(retest)", ""));
+    void addsTheTestsOfBothSteps() throws IOException {
+        Path first = write("core", "a.LockTest", test("a.LockTest", ""));
+        Path full = Files.createDirectories(root.resolve("core/target/full/surefire-reports"));
+        Files.copy(first, full.resolve(first.getFileName()));
 
-        assertThat(summary().report(List.of())).endsWith("2 passed, 1 failed, 1 skipped");
+        assertThat(summary().report(false, List.of())).endsWith("2 passed, 0 failed, 0 skipped");
+    }
+
+    @Test
+    void saysWhatOnlyTheDefaultBuildLeftOut() throws IOException {
+        write("core", "a.LockTest", test("a.LockTest", ""));
+
+        assertThat(summary().report(true, List.of())).anyMatch(line -> line.matches("Left out: .+ -Dfull adds them."));
+        assertThat(summary().report(false, List.of())).noneMatch(line -> line.contains("-Dfull"));
+    }
+
+    @Test
+    void countsHalfAReportAsAFailure() throws IOException {
+        write("core", "a.LockTest", test("a.LockTest", ""));
+        Files.writeString(write("core", "a.CutTest"), "<testsuite name='a.CutTest'><testca");
+
+        assertThat(summary().report(false, List.of()))
+                .contains("FAILED CutTest.*")
+                .endsWith("1 passed, 1 failed, 0 skipped");
     }
 
     @Test
@@ -101,7 +113,8 @@ class SummaryTest {
                 new Report("core/target/x", "a.QuickTest", 1.2, false, List.of()),
                 new Report("core/target/y", "a.SlowTest", 61, false, List.of())));
 
-        assertThat(summary.slowest()).endsWith("    61 s  core  SlowTest", "     1 s  core  QuickTest");
+        assertThat(summary.report(false, List.of()))
+                .containsSequence("Slowest classes:", "    61 s  core  SlowTest", "     1 s  core  QuickTest");
     }
 
     private Summary summary() throws IOException {
@@ -112,8 +125,7 @@ class SummaryTest {
         Path folder = Files.createDirectories(root.resolve(module).resolve("target/surefire-reports"));
         return Files.writeString(
                 folder.resolve("TEST-" + name + ".xml"),
-                "<testsuite name='%s' time='1.5'>%s</testsuite>"
-                        .formatted(name.replace("-retest", "(retest)"), String.join("", tests)));
+                "<testsuite name='%s' time='1.5'>%s</testsuite>".formatted(name, String.join("", tests)));
     }
 
     private static String test(String type, String outcome) {
