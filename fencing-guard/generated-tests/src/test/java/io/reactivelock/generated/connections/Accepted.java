@@ -25,7 +25,21 @@ enum Accepted {
     OPEN_AT_CLOSE(
             Effect.ROLLED_BACK,
             "`close()` rolls back a transaction that the pool would keep or commit, and may restore auto-commit.",
-            "The pool or the next borrower would commit it without a check.");
+            "The pool or the next borrower would commit it without a check."),
+    DIAGNOSTICS(
+            Effect.OTHER_ANSWER,
+            "On MySQL and MariaDB, `SHOW WARNINGS` is empty after a write in auto-commit. `ROW_COUNT()` and"
+                    + " `FOUND_ROWS()` can be refused there.",
+            "The check before the commit replaces them. The statement's own count and `getWarnings()` remain."),
+    AUTO_COMMIT_AFTER_BEGIN(
+            Effect.OTHER_MODE,
+            "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN`, so `commit()` and `rollback()` always end that"
+                    + " transaction.",
+            "DDL or a deadlock would otherwise return the session to auto-commit, where nothing is checked."),
+    AUTO_COMMIT_AS_TEXT(
+            Effect.OTHER_MODE,
+            "On MySQL and MariaDB, `SET autocommit` also changes the driver's own mode, and turning it on always commits.",
+            "The guard must know whether the next statement commits by itself.");
 
     /** The way in which the contract lets a call differ. */
     enum Effect {
@@ -34,7 +48,11 @@ enum Accepted {
         /** The guard may refuse a valid holder's call. The other calls then behave as if it had not been made. */
         REFUSED,
         /** A valid holder's connection may lose its open transaction at the close, and return in auto-commit. */
-        ROLLED_BACK
+        ROLLED_BACK,
+        /** A valid holder's call may get another answer. The data and all other calls stay the same. */
+        OTHER_ANSWER,
+        /** A call that meets a transaction may change what follows. The sequence must agree without that call. */
+        OTHER_MODE
     }
 
     final Effect effect;

@@ -23,6 +23,8 @@ record Call<S>(Topic topic, String name, Set<Trait> traits, Accepted accepted, A
         AUTOMATIC,
         /** The call is the usual start of a transaction. */
         BEGINS,
+        /** The call begins a transaction, and leaves the session's mode of auto-commit as it is. */
+        OPENS,
         /** The call is the usual end of a transaction. */
         COMMITS
     }

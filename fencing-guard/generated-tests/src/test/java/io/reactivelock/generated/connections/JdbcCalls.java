@@ -64,6 +64,11 @@ final class JdbcCalls {
         calls.add(Call.of(topic, name, action, traits));
     }
 
+    private void addEnd(Topic topic, String name, Action<JdbcSide> action, Trait... traits) {
+        Call<JdbcSide> end = Call.of(topic, name, action, traits);
+        calls.add(driver == JdbcDriver.PGJDBC ? end : end.meeting(Accepted.AUTO_COMMIT_AFTER_BEGIN));
+    }
+
     private void addTexts() {
         for (Text text : Text.all(tables)) {
             calls.add(text.sentBy("execute", (side, sql) -> execute(side, side.connection, sql)));
@@ -86,8 +91,8 @@ final class JdbcCalls {
     private void addTransactions() {
         add(TRANSACTIONS, "setAutoCommit(false)", s -> s.connection.setAutoCommit(false), Trait.MANUAL, Trait.BEGINS);
         add(TRANSACTIONS, "setAutoCommit(true)", s -> s.connection.setAutoCommit(true), Trait.AUTOMATIC, Trait.COMMITS);
-        add(TRANSACTIONS, "commit()", s -> s.connection.commit(), Trait.COMMITS);
-        add(TRANSACTIONS, "rollback()", s -> s.connection.rollback());
+        addEnd(TRANSACTIONS, "commit()", s -> s.connection.commit(), Trait.COMMITS);
+        addEnd(TRANSACTIONS, "rollback()", s -> s.connection.rollback());
         add(TRANSACTIONS, "getAutoCommit()", s -> s.see(s.connection.getAutoCommit()));
         add(SAVEPOINTS, "setSavepoint()", s -> s.savepoint = s.connection.setSavepoint());
         add(SAVEPOINTS, "setSavepoint(name)", s -> s.savepoint = s.connection.setSavepoint("written"));
@@ -144,7 +149,7 @@ final class JdbcCalls {
                 s.see(call.getInt(1));
             }
         });
-        add(STATEMENTS, "commit() through the connection of a result", s -> {
+        addEnd(STATEMENTS, "commit() through the connection of a result", s -> {
             try (Statement statement = s.connection.createStatement();
                     ResultSet rows = statement.executeQuery("SELECT 1")) {
                 rows.getStatement().getConnection().commit();

@@ -28,7 +28,28 @@ final class Judge<S extends Side> {
     }
 
     Optional<Finding> apply(Law law) {
-        return law == Law.TRANSPARENT ? transparent() : closed();
+        return law == Law.TRANSPARENT ? transparent().flatMap(this::unlessOfOtherMode) : closed();
+    }
+
+    /** Judges the sequence again without its first call that may meet another mode of auto-commit. */
+    private Optional<Finding> unlessOfOtherMode(Finding finding) {
+        for (int index = 0; index < Math.min(finding.steps(), size()); index++) {
+            if (meetsOtherMode(index)) {
+                accept.accept(call(index).accepted());
+                return new Judge<>(runner, sequence.without(index, index + 1), accept).apply(Law.TRANSPARENT);
+            }
+        }
+        return Optional.of(finding);
+    }
+
+    private boolean meetsOtherMode(int index) {
+        int side = sequence.steps().get(index).side();
+        boolean isText = call(index).accepted() == Accepted.AUTO_COMMIT_AS_TEXT;
+        return call(index).mayBe(Effect.OTHER_MODE)
+                && IntStream.range(0, size())
+                        .filter(other -> sequence.steps().get(other).side() == side)
+                        .anyMatch(other -> (other < index && call(other).has(Trait.OPENS))
+                                || (isText && call(other).topic() == Topic.TRANSACTIONS));
     }
 
     private Optional<Finding> transparent() {
@@ -51,7 +72,9 @@ final class Judge<S extends Side> {
             }
             Topic topic = index < size() ? call(index).topic() : Topic.TRANSACTIONS;
             Optional<String> kind = valid.outcomes.get(index).differenceFrom(expected, topic);
-            if (kind.isPresent()) {
+            if (kind.isPresent() && index < size() && call(index).mayBe(Effect.OTHER_ANSWER)) {
+                accept.accept(call(index).accepted());
+            } else if (kind.isPresent()) {
                 return found(Law.TRANSPARENT, kind.get(), valid, index + 1, "the bare driver has " + expected);
             }
         }

@@ -32,6 +32,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -93,13 +94,13 @@ final class R2dbcCalls {
     }
 
     private void addTransactions() {
-        addMethod(TRANSACTIONS, "beginTransaction()", Connection::beginTransaction, Trait.BEGINS);
+        addMethod(TRANSACTIONS, "beginTransaction()", Connection::beginTransaction, Trait.BEGINS, Trait.OPENS);
         addMethod(TRANSACTIONS, "commitTransaction()", Connection::commitTransaction, Trait.COMMITS);
         addMethod(TRANSACTIONS, "rollbackTransaction()", Connection::rollbackTransaction);
         addMethod(TRANSACTIONS, "setAutoCommit(false)", c -> c.setAutoCommit(false), Trait.MANUAL, Trait.BEGINS);
         addMethod(TRANSACTIONS, "setAutoCommit(true)", c -> c.setAutoCommit(true), Trait.AUTOMATIC, Trait.COMMITS);
         add(TRANSACTIONS, "isAutoCommit()", s -> s.see(s.isAutoCommit()));
-        addMethod(SAVEPOINTS, "createSavepoint()", c -> c.createSavepoint("written"));
+        addMethod(SAVEPOINTS, "createSavepoint()", c -> c.createSavepoint("written"), Trait.OPENS);
         addMethod(SAVEPOINTS, "rollbackTransactionToSavepoint()", c -> c.rollbackTransactionToSavepoint("written"));
         addMethod(SAVEPOINTS, "releaseSavepoint()", c -> c.releaseSavepoint("written"));
         add(
@@ -144,7 +145,9 @@ final class R2dbcCalls {
                 topic,
                 "beginTransaction(" + name + ")",
                 c -> c.beginTransaction(new Definition(option, value)),
-                traits);
+                Stream.concat(Stream.of(traits), Stream.of(Trait.OPENS))
+                        .distinct()
+                        .toArray(Trait[]::new));
     }
 
     private void addStatements() {

@@ -82,8 +82,8 @@ abstract class ConnectionHandle {
 
     /** Returns the warnings of a statement, or of the connection for null. */
     @Nullable
-    Object warnings(@Nullable Statement of, Call<?> call) throws SQLException {
-        return call.run();
+    Object warnings(@Nullable Statement of, @Nullable Object ofDriver) {
+        return ofDriver;
     }
 
     /** Learns that the application has read or closed the result of a statement. */
@@ -180,7 +180,7 @@ abstract class ConnectionHandle {
                 case "getMetaData" -> new OfMetaData(Objects.requireNonNull(pass(call))).as(DatabaseMetaData.class);
                 case "setSavepoint" -> join(UserStatement.JOINING, call);
                 case "setSchema", "setCatalog" -> join(UserStatement.NONE.then(StatementKind.SCHEMA), call);
-                case "getWarnings" -> warnings(null, () -> pass(call));
+                case "getWarnings" -> warnings(null, pass(call));
                 case "rollback" -> first == null ? control("rollback", null, call) : pass(call);
                 case "commit", "setAutoCommit", "getAutoCommit", "setReadOnly", "close" ->
                     control(method.getName(), first, call);
@@ -245,7 +245,7 @@ abstract class ConnectionHandle {
                 // PostgreSQL's driver writes a large object when it is bound
                 case "setBlob", "setClob" -> join(UserStatement.JOINING, call);
                 case "setObject" -> isLargeObject(arguments) ? join(UserStatement.JOINING, call) : call.run();
-                case "getWarnings" -> warnings(statement, call);
+                case "getWarnings" -> warnings(statement, call.run());
                 case "executeBatch", "executeLargeBatch" -> executeBatch(call);
                 case "addBatch" -> {
                     if (arguments[0] instanceof String sql) {

@@ -132,7 +132,7 @@ final class FencedConnection extends ConnectionHandle {
         });
     }
 
-    /** The advance needs a commit of its own, so it must precede a transaction that PostgreSQL's driver may begin. */
+    /** The advance needs a commit of its own, so it must precede a transaction that the driver may begin. */
     @Override
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
@@ -142,8 +142,7 @@ final class FencedConnection extends ConnectionHandle {
             if (transaction == null
                     && !hasOutlived(leases)
                     && !real.getAutoCommit()
-                    && isPostgres()
-                    && !hasBegunOnServer()) {
+                    && !(isPostgres() ? hasBegunOnServer() : hasOtherTransaction)) {
                 requireHeld(leases);
                 FencedTransaction advance = next(leases);
                 advance.open(false);
@@ -405,11 +404,10 @@ final class FencedConnection extends ConnectionHandle {
 
     @Override
     @Nullable
-    Object warnings(@Nullable Statement of, Call<?> call) throws SQLException {
-        Object current = call.run();
+    Object warnings(@Nullable Statement of, @Nullable Object ofDriver) {
         Diagnostics last = notes.hasLostCounts() ? kept : null;
         if (last == null) {
-            return current;
+            return ofDriver;
         }
         return of == null ? last.ofConnection() : last.ofStatement();
     }

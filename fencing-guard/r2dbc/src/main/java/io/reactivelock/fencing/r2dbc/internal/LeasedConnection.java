@@ -64,6 +64,7 @@ final class LeasedConnection {
     // Changed only in a turn
     private volatile ApplicationTransaction<Connection> current;
     private volatile boolean hasBegun;
+    private volatile boolean hasLeftAutoCommit;
     private volatile boolean isReadOnly;
     private volatile boolean isWatching;
     private volatile boolean isHiding;
@@ -256,6 +257,7 @@ final class LeasedConnection {
             gate().close().subscribe();
             current = transaction;
             hasBegun = true;
+            hasLeftAutoCommit = true;
         }
         return Mono.empty();
     }
@@ -282,6 +284,7 @@ final class LeasedConnection {
         boolean asksReadOnly =
                 definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
         isReadOnly = isInTransaction() ? isReadOnly : asksReadOnly;
+        hasLeftAutoCommit |= !isInTransaction();
         hasBegun = true;
         Mono<Void> ofDriver = Mono.defer(
                 () -> Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition)));
@@ -335,6 +338,7 @@ final class LeasedConnection {
     private Mono<Void> openNext() {
         boolean turnsManual = staysManual;
         hasBegun = false;
+        hasLeftAutoCommit = false;
         isReadOnly = false;
         staysManual = false;
         isSuspect |= hasFailedEntry();
@@ -350,8 +354,11 @@ final class LeasedConnection {
         return gate().failure() != null && !session().pool().isMySql();
     }
 
+    /** The drivers for MySQL keep the mode during a begun transaction, so turning it on again commits nothing. */
     Mono<Void> setAutoCommit(boolean value) {
-        return unlessEnding(turns.run(() -> switchAutoCommit(value)));
+        return unlessEnding(turns.run(() -> value && hasLeftAutoCommit && !staysManual && session().pool().isMySql()
+                ? Mono.empty()
+                : switchAutoCommit(value)));
     }
 
     /**
