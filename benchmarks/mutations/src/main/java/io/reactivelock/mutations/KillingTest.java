@@ -21,7 +21,8 @@ record KillingTest(String module, String type, String method) {
             "reactive-lock/testkit/src/main",
             "reactive-lock/core/src/test",
             "reactive-lock/record/src/test",
-            "fencing-guard/r2dbc/src/test");
+            "fencing-guard/r2dbc/src/test",
+            "fencing-guard/generated-tests/src/test");
 
     static KillingTest parse(String text) {
         Matcher matcher = FORM.matcher(text);
