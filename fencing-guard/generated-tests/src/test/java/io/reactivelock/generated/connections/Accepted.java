@@ -12,7 +12,8 @@ enum Accepted {
             "The guard sees neither the call nor its commit."),
     STATEMENT_BEHIND_AN_END(
             Effect.REFUSED,
-            "On PostgreSQL, a text with a statement behind a `COMMIT` or `ROLLBACK` is refused.",
+            "On PostgreSQL, a text with a statement behind a `COMMIT` or `ROLLBACK` is refused inside a transaction, and"
+                    + " behind a pooler.",
             "That statement would commit in a transaction of its own, which no check can reach."),
     LOCK_TABLES(
             Effect.REFUSED,
@@ -33,13 +34,18 @@ enum Accepted {
             "The check before the commit replaces them. The statement's own count and `getWarnings()` remain."),
     AUTO_COMMIT_AFTER_BEGIN(
             Effect.OTHER_MODE,
-            "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN`, so `commit()` and `rollback()` always end that"
-                    + " transaction.",
+            "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN` and during a checked stream. A driver then sends"
+                    + " a `commit()` or `rollback()` that it would skip or refuse.",
             "DDL or a deadlock would otherwise return the session to auto-commit, where nothing is checked."),
     AUTO_COMMIT_AS_TEXT(
             Effect.OTHER_MODE,
             "On MySQL and MariaDB, `SET autocommit` also changes the driver's own mode, and turning it on always commits.",
-            "The guard must know whether the next statement commits by itself.");
+            "The guard must know whether the next statement commits by itself."),
+    PENDING_MODE(
+            Effect.OTHER_MODE,
+            "On MySQL and MariaDB, the next checked statement or commit uses up a `SET TRANSACTION`, even if it fails or"
+                    + " touches no table.",
+            "Its check needs a transaction.");
 
     /** The way in which the contract lets a call differ. */
     enum Effect {

@@ -201,7 +201,7 @@ final class JdbcCalls {
                 s.readCursor(Integer.MAX_VALUE);
             });
         }
-        queries.forEach(query -> add(CURSORS, "open cursor " + query, s -> s.openCursor(query)));
+        queries.forEach(query -> add(CURSORS, "open cursor " + query, s -> s.openCursor(query), Trait.OPENS));
         add(CURSORS, "read a row of the cursor", s -> s.readCursor(1));
         add(CURSORS, "read the rest of the cursor", s -> s.readCursor(Integer.MAX_VALUE));
         add(CURSORS, "close the cursor", JdbcSide::closeCursor);

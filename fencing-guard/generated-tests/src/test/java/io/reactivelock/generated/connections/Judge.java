@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Applies a law to the runs of a sequence. */
 final class Judge<S extends Side> {
@@ -31,10 +32,10 @@ final class Judge<S extends Side> {
         return law == Law.TRANSPARENT ? transparent().flatMap(this::unlessOfOtherMode) : closed();
     }
 
-    /** Judges the sequence again without its first call that may meet another mode of auto-commit. */
+    /** Judges the sequence again without its first call that may meet another mode. */
     private Optional<Finding> unlessOfOtherMode(Finding finding) {
         for (int index = 0; index < Math.min(finding.steps(), size()); index++) {
-            if (meetsOtherMode(index)) {
+            if (meetsOtherMode(index, finding)) {
                 accept.accept(call(index).accepted());
                 return new Judge<>(runner, sequence.without(index, index + 1), accept).apply(Law.TRANSPARENT);
             }
@@ -42,14 +43,28 @@ final class Judge<S extends Side> {
         return Optional.of(finding);
     }
 
-    private boolean meetsOtherMode(int index) {
-        int side = sequence.steps().get(index).side();
-        boolean isText = call(index).accepted() == Accepted.AUTO_COMMIT_AS_TEXT;
-        return call(index).mayBe(Effect.OTHER_MODE)
-                && IntStream.range(0, size())
-                        .filter(other -> sequence.steps().get(other).side() == side)
-                        .anyMatch(other -> (other < index && call(other).has(Trait.OPENS))
-                                || (isText && call(other).topic() == Topic.TRANSACTIONS));
+    /** Tells whether a call is in the situation that its entry in the list describes. */
+    private boolean meetsOtherMode(int index, Finding finding) {
+        if (!call(index).mayBe(Effect.OTHER_MODE)) {
+            return false;
+        }
+        boolean followsBegin = ofSameSide(index, 0, index).anyMatch(call -> call.has(Trait.OPENS));
+        return switch (call(index).accepted()) {
+            case AUTO_COMMIT_AS_TEXT ->
+                followsBegin || ofSameSide(index, 0, size()).anyMatch(call -> call.topic() == Topic.TRANSACTIONS);
+            case PENDING_MODE ->
+                ofSameSide(index, index + 1, finding.steps() - 1)
+                        .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
+            default -> followsBegin;
+        };
+    }
+
+    private Stream<Call<S>> ofSameSide(int index, int from, int to) {
+        List<Step<S>> steps = sequence.steps();
+        return IntStream.range(from, to)
+                .mapToObj(steps::get)
+                .filter(step -> step.side() == steps.get(index).side())
+                .map(Step::call);
     }
 
     private Optional<Finding> transparent() {

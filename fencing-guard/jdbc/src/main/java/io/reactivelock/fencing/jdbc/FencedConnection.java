@@ -57,7 +57,6 @@ final class FencedConnection extends ConnectionHandle {
     private @Nullable FencedTransaction transaction;
     private boolean hasOtherTransaction;
     private boolean isReadOnly;
-    private boolean isExposed;
     private boolean isEvicted;
     private List<BoundLease> lastLeases;
     private Thread lastHolder = Thread.currentThread();
@@ -156,7 +155,7 @@ final class FencedConnection extends ConnectionHandle {
     @Nullable
     Object expose(Call<?> call) throws SQLException {
         return ask(() -> {
-            isExposed = true;
+            notes.expose();
             return call.run();
         });
     }
@@ -362,6 +361,9 @@ final class FencedConnection extends ConnectionHandle {
             kept = null;
             LOG.debug("Could not read the warnings of a statement; its commit reports a lost connection", e);
         }
+        if (kept != null && kept.ofStatement() != null) {
+            notes.loseCounts(); // MariaDB's driver hands out each warning only once
+        }
         try {
             own.after(statement, failure != null);
         } catch (SQLException | RuntimeException e) {
@@ -493,7 +495,7 @@ final class FencedConnection extends ConnectionHandle {
         }
         return isPostgres()
                 ? hasBegunOnServer() && !real.getAutoCommit()
-                : hasOtherTransaction || (isExposed && !real.getAutoCommit());
+                : hasOtherTransaction || (notes.isExposed() && !real.getAutoCommit());
     }
 
     /** Rolls back what is open under a lease, because some pools commit it, or pass it on to their next borrower. */

@@ -14,6 +14,7 @@ import java.io.StringReader;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Statement;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -80,6 +81,20 @@ class PostgresDataSourceTest extends DataSourceContract {
         }
 
         assertThat(amount()).isOne();
+    }
+
+    @Test
+    void refusesAWriteBehindACommitInOneText() { // W3
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    try (Connection connection = fenced.getConnection();
+                            Statement statement = connection.createStatement()) {
+                        connection.setAutoCommit(false);
+                        statement.execute("COMMIT; " + Writer.sql(resource));
+                    }
+                }))
+                .hasMessageContaining("must not follow the end");
+
+        assertThat(amount()).isZero();
     }
 
     @Test

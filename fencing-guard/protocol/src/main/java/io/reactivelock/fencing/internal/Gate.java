@@ -132,6 +132,11 @@ public final class Gate {
         return reason == null ? explanation.apply(error) : Mono.just(reason);
     }
 
+    /** Notes a failure that the subscriber receives as a value. */
+    public void noteFailedRequest() {
+        hasFailedRequest = true;
+    }
+
     public boolean hasFailedRequest() {
         return hasFailedRequest;
     }

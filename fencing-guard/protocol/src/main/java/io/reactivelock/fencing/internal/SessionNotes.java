@@ -11,12 +11,26 @@ public final class SessionNotes {
     private volatile boolean mayHaveLeftSchema;
     private volatile boolean hasPendingMode;
     private volatile boolean hasLostCounts;
+    private volatile boolean isExposed;
 
     /** Notes a statement that the application is about to send. */
     public void sending(UserStatement statement) {
         mayHaveLeftSchema |= statement.has(StatementKind.SCHEMA);
         hasPendingMode |= statement.has(StatementKind.MODE);
         hasLostCounts = false;
+    }
+
+    /** Notes that the application has an object of the driver, whose statements the guard does not see. */
+    public void expose() {
+        isExposed = true;
+    }
+
+    public boolean isExposed() {
+        return isExposed;
+    }
+
+    public boolean hasPendingMode() {
+        return hasPendingMode;
     }
 
     /** Tells once whether the application may have chosen a mode for its next transaction. */

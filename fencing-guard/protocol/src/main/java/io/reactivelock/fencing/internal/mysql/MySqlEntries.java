@@ -138,6 +138,10 @@ final class MySqlEntries implements Entries {
     @Override
     public Mono<Void> before(UserStatement statement, boolean isReadOnly, UnaryOperator<Mono<Void>> step) {
         boolean enters = !hasEntered && (statement.needsEntry(isReadOnly) || statement.has(StatementKind.BEGIN));
+        if (enters && statement.opens() && !statement.mayWrite() && notes.hasPendingMode() && !notes.isExposed()) {
+            // This BEGIN has nothing to commit, and a check would use up the mode that is meant for it.
+            return step.apply(open(new TreeMap<>()));
+        }
         if (!enters
                 && !mayCommit(statement)
                 && !statement.worksAfterEnd()

@@ -111,6 +111,13 @@ final class LeasedConnection {
         return real;
     }
 
+    /** Notes that the application gets an object of the driver without a wrapper. */
+    @Nullable
+    Object exposing(@Nullable Object ofDriver) {
+        notes.expose();
+        return ofDriver;
+    }
+
     Gate gate() {
         return current.gate();
     }
@@ -286,8 +293,8 @@ final class LeasedConnection {
         isReadOnly = isInTransaction() ? isReadOnly : asksReadOnly;
         hasLeftAutoCommit |= !isInTransaction();
         hasBegun = true;
-        Mono<Void> ofDriver = Mono.defer(
-                () -> Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition)));
+        // r2dbc-mariadb decides here whether it sends a BEGIN, and would count the guard's requests if it decided later
+        Mono<Void> ofDriver = Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
         return current.begin(ofDriver, !asksReadOnly && isPlain(definition), isReadOnly);
     }
 

@@ -66,7 +66,7 @@ final class LeasedHandle extends Handle {
                             case "setTransactionIsolationLevel" -> UserStatement.NONE.then(StatementKind.MODE);
                             default -> UserStatement.NONE;
                         });
-                yield R2dbcHandle.fits(lent, method, arguments) ? lent : value;
+                yield R2dbcHandle.fits(lent, method, arguments) ? lent : connection.exposing(value);
             }
         };
     }

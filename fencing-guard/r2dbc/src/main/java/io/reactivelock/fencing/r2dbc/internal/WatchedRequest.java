@@ -11,6 +11,8 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -28,6 +30,9 @@ final class WatchedRequest extends Handle {
 
     /** The values of a query that wait for the commit. A longer result streams. All values of a write wait. */
     private static final int HELD_BACK = 256;
+
+    /** The SQLSTATEs of notices and warnings. */
+    private static final Pattern NO_ERROR = Pattern.compile("0[012].*");
 
     private final Execution execution;
     private final Sinks.Empty<Void> release;
@@ -147,7 +152,7 @@ final class WatchedRequest extends Handle {
 
     @Override
     protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
-        Object value = method.invoke(target, arguments);
+        Object value = method.invoke(target, notingErrors(method, arguments));
         if (value instanceof Result filtered) {
             return new WatchedRequest(filtered, execution, release).proxy(R2dbcHandle.INTERFACES);
         }
@@ -165,6 +170,26 @@ final class WatchedRequest extends Handle {
                     .doOnCancel(stop);
             return heldBack(values, release.asMono(), execution.statement);
         }));
+    }
+
+    /** A reader of segments gets the server's error as a message, and the guard's last step must know of it too. */
+    @SuppressWarnings("unchecked") // the parameters of Result's two methods for segments
+    private @Nullable Object[] notingErrors(Method method, @Nullable Object[] arguments) {
+        Function<Result.Segment, Result.Segment> note = segment -> {
+            if (segment instanceof Result.Message message
+                    && !NO_ERROR.matcher(String.valueOf(message.sqlState())).matches()) {
+                gate.noteFailedRequest();
+            }
+            return segment;
+        };
+        if (method.getName().equals("flatMap") && arguments[0] instanceof Function<?, ?> reader) {
+            return new Object[] {note.andThen((Function<Result.Segment, ?>) reader)};
+        }
+        if (method.getName().equals("filter") && arguments[0] instanceof Predicate<?> filter) {
+            Predicate<Result.Segment> noting = segment -> ((Predicate<Result.Segment>) filter).test(note.apply(segment));
+            return new Object[] {noting};
+        }
+        return arguments;
     }
 
     /** The values before an error arrive too, as on the bare driver. */
