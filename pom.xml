@@ -129,6 +129,7 @@
 
     <!-- the compiler's version; its output runs on Kotlin 2.1 and newer -->
     <kotlin.version>2.3.21</kotlin.version>
+    <kotlinx-coroutines.version>1.10.2</kotlinx-coroutines.version>
     <!-- compiles inside Maven, because a daemon costs more than it saves, and outlives the build -->
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
 

@@ -14,6 +14,7 @@
   <modules>
     <module>bom</module>
     <module>core</module>
+    <module>requires</module>
     <module>testkit</module>
     <module>test-servers</module>
     <module>record</module>

@@ -30,7 +30,17 @@
           <groupId>org.postgresql</groupId>
           <artifactId>r2dbc-postgresql</artifactId>
         </exclusion>
+        <exclusion>
+          <groupId>io.reactivelock</groupId>
+          <artifactId>reactive-lock-requires-scram</artifactId>
+        </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-requires-jdk</artifactId>
+      <version>${project.version}</version>
+      <scope>runtime</scope>
     </dependency>
     <!-- the guard's contracts -->
     <dependency>
@@ -43,6 +53,10 @@
         <exclusion>
           <groupId>org.postgresql</groupId>
           <artifactId>r2dbc-postgresql</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.reactivelock</groupId>
+          <artifactId>reactive-lock-requires-scram</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

@@ -14,7 +14,6 @@
   <properties>
     <module.name>io.reactivelock.kotlin</module.name>
     <kotlin.language.version>2.2</kotlin.language.version>
-    <kotlinx-coroutines.version>1.10.2</kotlinx-coroutines.version>
     <jetbrains-annotations.version>23.0.0</jetbrains-annotations.version>
   </properties>
 
@@ -48,6 +47,12 @@
       <groupId>org.jetbrains.kotlinx</groupId>
       <artifactId>kotlinx-coroutines-reactor</artifactId>
       <version>${kotlinx-coroutines.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-requires-coroutines</artifactId>
+      <version>${project.version}</version>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>

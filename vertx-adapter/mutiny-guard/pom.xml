@@ -38,6 +38,10 @@
           <groupId>com.ongres.scram</groupId>
           <artifactId>*</artifactId>
         </exclusion>
+        <exclusion>
+          <groupId>io.reactivelock</groupId>
+          <artifactId>reactive-lock-requires-scram</artifactId>
+        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
@@ -79,6 +83,20 @@
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- only for ProxyHints -->
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
@@ -95,6 +113,7 @@
           <execution>
             <!-- shares Hibernate's set-up with the generated tests -->
             <id>shared-pool</id>
+            <phase>${test-jar.phase}</phase>
             <goals>
               <goal>test-jar</goal>
             </goals>

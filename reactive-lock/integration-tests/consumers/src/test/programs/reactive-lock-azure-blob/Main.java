@@ -13,6 +13,7 @@ class Main {
                 .getBlobContainerAsyncClient("locks");
         container.createIfNotExists().block();
         LockClient locks = LockClient.create(BlobLockBackend.create(container));
+        locks.connect().block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
                 .block();
         System.out.println(done);

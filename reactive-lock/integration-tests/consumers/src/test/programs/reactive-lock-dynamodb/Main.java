@@ -25,6 +25,7 @@ class Main {
                 .get();
         client.waiter().waitUntilTableExists(it -> it.tableName("locks")).get();
         LockClient locks = LockClient.create(DynamoLockBackend.create(client, "locks"));
+        locks.connect().block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
                 .block();
         System.out.println(done);

@@ -12,6 +12,7 @@ class Main {
         config.getNetworkConfig().addAddress(System.getenv("HAZELCAST"));
         HazelcastInstance hazelcast = HazelcastClient.newHazelcastClient(config);
         LockClient locks = LockClient.create(HazelcastLockBackend.create(hazelcast));
+        locks.connect().block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
                 .block();
         System.out.println(done);

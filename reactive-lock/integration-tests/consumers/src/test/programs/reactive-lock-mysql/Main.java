@@ -9,6 +9,7 @@ class Main {
         MySqlLockBackend backend = MySqlLockBackend.create(ConnectionFactories.get(System.getenv("MYSQL")));
         backend.createSchema().block();
         LockClient locks = LockClient.create(backend);
+        locks.connect().block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
                 .block();
         System.out.println(done);

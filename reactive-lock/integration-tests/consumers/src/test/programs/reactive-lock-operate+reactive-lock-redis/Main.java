@@ -10,6 +10,7 @@ class Main {
     public static void main(String[] arguments) throws Exception {
         RedisLockBackend backend = RedisLockBackend.create(System.getenv("REDIS"));
         LockClient locks = LockClient.create(backend);
+        locks.connect().block(); // a cold JVM can take longer than a request may
         LockOperations operations = LockOperations.create(backend);
         try (LockPageServer server = LockPageServer.start(LockPage.create(operations, "Redis"));
                 InputStream page = server.uri().toURL().openStream()) {

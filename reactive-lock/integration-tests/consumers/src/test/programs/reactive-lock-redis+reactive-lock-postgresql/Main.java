@@ -10,6 +10,7 @@ class Main {
         PostgresLockBackend backend = PostgresLockBackend.create(ConnectionFactories.get(System.getenv("POSTGRESQL")));
         backend.createSchema().then(backend.ping()).block();
         LockClient locks = LockClient.create(RedisLockBackend.create(System.getenv("REDIS")));
+        locks.connect().block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
                 .block();
         System.out.println(done);

@@ -8,6 +8,7 @@ class Main {
     public static void main(String[] arguments) throws Exception {
         RedisServer redis = RedisServer.start();
         LockClient locks = LockClient.create(RedisLockBackend.create(redis.uri()));
+        locks.connect().block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
                 .block();
         System.out.println(done);

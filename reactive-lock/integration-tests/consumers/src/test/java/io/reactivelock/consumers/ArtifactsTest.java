@@ -7,7 +7,6 @@ import io.reactivelock.releases.Release;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -20,38 +19,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/**
- * Tests each published artifact in its own project, and each pair that is used together. A project's name is its
- * artifacts joined by {@code +}. Its program, if it has one, is in {@code src/test/programs}.
- */
+/** Tests each project of {@link ArtifactProjects} on the class path. */
 @Tag("long")
 @DisplayName("A project with our artifacts alone")
 class ArtifactsTest {
-    private static final Path PROGRAMS = Path.of("src", "test", "programs");
-
     /** Artifacts that need a backend, a framework or another compiler to run. */
     private static final List<String> IN_APPLICATIONS = List.of(
             "reactive-lock-kotlin",
             "reactive-lock-sql",
             "fencing-guard-protocol",
-            "fencing-guard-jdbc",
             "fencing-guard-mutiny",
-            "reactive-lock-blocking",
             "reactive-lock-spring-boot-autoconfigure",
             "reactive-lock-spring-boot-starter",
             "reactive-lock-spring-boot-starter-jdbc",
             "reactive-lock-spring-boot-test");
-
-    private static final List<String> NETWORKED = List.of(
-            "reactive-lock-redis",
-            "reactive-lock-postgresql",
-            "reactive-lock-etcd",
-            "reactive-lock-zookeeper",
-            "reactive-lock-azure-blob",
-            "reactive-lock-sqlserver",
-            "reactive-lock-mongodb",
-            "fencing-guard",
-            "vertx-adapter-pg-guard");
 
     private static List<String> published;
     private static List<String> projects;
@@ -59,24 +40,16 @@ class ArtifactsTest {
     @BeforeAll
     static void resolve() throws IOException, MavenInvocationException {
         published = UserProjects.published();
-        TreeSet<String> all = new TreeSet<>(published);
-        all.addAll(programs());
-        all.addAll(pairs());
-        projects = List.copyOf(all);
-        for (String project : projects) {
-            Path more = PROGRAMS.resolve(project).resolve("dependencies.xml");
-            UserProjects.writePom(project, Files.exists(more) ? Files.readString(more) : "");
-        }
-        UserProjects.resolve("artifacts", projects);
+        projects = ArtifactProjects.resolved();
     }
 
     @Test
     @DisplayName("has a program for each artifact that runs alone")
     void hasAProgramForEachArtifact() throws IOException {
-        List<String> programs = programs();
+        List<String> programs = ArtifactProjects.withProgram();
         assertThat(published)
                 .hasSizeGreaterThan(30)
-                .filteredOn(artifact -> !IN_APPLICATIONS.contains(artifact))
+                .filteredOn(artifact -> !IN_APPLICATIONS.contains(artifact) && !artifact.contains("-requires-"))
                 .allMatch(artifact -> programs.stream()
                         .anyMatch(program -> List.of(program.split("\\+")).contains(artifact)));
     }
@@ -101,7 +74,7 @@ class ArtifactsTest {
     @Tag("nightly")
     @DisplayName("runs:")
     Stream<DynamicTest> runsTheCurrentAndTheReleasedPrograms() throws IOException {
-        return programs().stream()
+        return ArtifactProjects.withProgram().stream()
                 .map(project -> dynamicTest(project, () -> {
                     for (String program : versionsOf(project)) {
                         assertThat(Program.of(project)
@@ -115,7 +88,7 @@ class ArtifactsTest {
 
     /** Returns today's program of a project, and each released one that differs from it. */
     private static Set<String> versionsOf(String project) throws IOException {
-        Path program = PROGRAMS.resolve(project).resolve("Main.java");
+        Path program = ArtifactProjects.file(project);
         Set<String> versions = new TreeSet<>(Set.of(Files.readString(program)));
         for (Release release : Release.values()) {
             Path released = release.integrationTests("consumers").resolve(program);
@@ -124,24 +97,5 @@ class ArtifactsTest {
             }
         }
         return versions;
-    }
-
-    private static List<String> programs() throws IOException {
-        try (Stream<Path> folders = Files.list(PROGRAMS)) {
-            return folders.map(it -> it.getFileName().toString()).sorted().toList();
-        }
-    }
-
-    /** Returns each pair of network libraries in both orders, because Maven prefers the version that it meets first. */
-    private static List<String> pairs() {
-        List<String> pairs = new ArrayList<>();
-        for (String first : NETWORKED) {
-            for (String second : NETWORKED) {
-                if (!first.equals(second)) {
-                    pairs.add(first + "+" + second);
-                }
-            }
-        }
-        return pairs;
     }
 }

@@ -16,19 +16,21 @@ import java.util.concurrent.TimeUnit;
 import org.jetbrains.kotlin.cli.common.ExitCode;
 import org.jetbrains.kotlin.cli.jvm.K2JVMCompiler;
 
-/** A user's program. It compiles and runs in its own JVM, on the class path that Maven resolved for its project. */
+/** A user's program. It compiles and runs in its own JVM, with the libraries that Maven resolved for its project. */
 final class Program {
     private static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
     private final Path folder;
     private final Path classes;
+    private final List<Path> libraries;
     private final String classPath;
     private final Map<String, String> environment = new HashMap<>();
 
     private Program(String project) throws IOException {
         this.folder = UserProjects.folder(project);
         this.classes = Files.createDirectories(folder.resolve("classes"));
+        this.libraries = JavaProgram.split(UserProjects.classPath(project));
         this.classPath = classes + File.pathSeparator + UserProjects.classPath(project);
     }
 
@@ -79,15 +81,19 @@ final class Program {
 
     /** Starts the program, which the caller must end. */
     Process start(String mainClass, Path output, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-Xshare:auto",
-                "-Xmx256m",
-                "-cp",
-                classPath,
-                mainClass));
-        command.addAll(List.of(arguments));
+        return start(onClassPath(mainClass, arguments), output);
+    }
+
+    private List<String> onClassPath(String mainClass, String... arguments) {
+        List<String> launch = new ArrayList<>(List.of("-cp", classPath, mainClass));
+        launch.addAll(List.of(arguments));
+        return launch;
+    }
+
+    private Process start(List<String> launch, Path output) throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx256m"));
+        command.addAll(launch);
         // a class path may be longer than a command line of Windows
         Path file = Files.write(Path.of(output + ".arguments"), quoted(command));
         ProcessBuilder builder =
@@ -98,8 +104,28 @@ final class Program {
 
     /** Runs the program and returns its output, with {@code \n} between the lines. */
     String run(String mainClass, String... arguments) throws IOException, InterruptedException {
+        return run(onClassPath(mainClass, arguments));
+    }
+
+    /** Compiles a class without a package into a {@link UserModule}, and runs it on the module path. */
+    String runAsModule(String mainClass, String code) throws IOException, InterruptedException {
+        UserModule module = new UserModule(libraries, code);
+        Path home = Files.createTempDirectory(folder, "module");
+        Path compiled = home.resolve("classes");
+        JavaProgram.javac(
+                List.of(
+                        Files.writeString(home.resolve("module-info.java"), module.descriptor()),
+                        Files.writeString(home.resolve(mainClass + ".java"), "package shop; " + code)),
+                module.paths(compiled),
+                compiled);
+        List<String> launch = new ArrayList<>(module.paths(compiled));
+        launch.addAll(List.of("--module", UserModule.NAME + "/shop." + mainClass));
+        return run(launch);
+    }
+
+    private String run(List<String> launch) throws IOException, InterruptedException {
         Path output = folder.resolve("output.txt");
-        Process process = start(mainClass, output, arguments);
+        Process process = start(launch, output);
         try {
             boolean ended = process.waitFor(2, TimeUnit.MINUTES);
             String text = Files.readString(output).replace("\r\n", "\n");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,15 +24,8 @@ class ReadmeTest {
     @DisplayName("write to a guarded table")
     void writeToAGuardedTable(@TempDir Path folder) throws Exception {
         Page readme = Page.read("README.md");
-        String program = readme.block("java", "void main(");
-        program =
-                Page.replace(program, "redis://localhost", RedisServer.shared().uri());
-        program = Page.replace(
-                program,
-                "r2dbc:postgresql://postgres:secret@localhost/postgres",
-                PostgresServer.shared().r2dbcUrl());
         Path sources = Files.createDirectories(folder.resolve("src/main/java"));
-        Files.writeString(sources.resolve("Shop.java"), program);
+        Files.writeString(sources.resolve("Shop.java"), program());
         Path pom = Files.writeString(folder.resolve("pom.xml"), readme.block("xml", "<project"));
         String command = readme.block("sh", MAVEN).strip();
 
@@ -41,5 +35,15 @@ class ReadmeTest {
                         new Properties(),
                         List.of(command.substring(MAVEN.length()).split(" "))))
                 .contains("Sold: 1\n");
+    }
+
+    static String program() throws IOException {
+        String program = Page.read("README.md").block("java", "void main(");
+        program =
+                Page.replace(program, "redis://localhost", RedisServer.shared().uri());
+        return Page.replace(
+                program,
+                "r2dbc:postgresql://postgres:secret@localhost/postgres",
+                PostgresServer.shared().r2dbcUrl());
     }
 }

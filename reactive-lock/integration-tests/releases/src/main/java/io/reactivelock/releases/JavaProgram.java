@@ -29,14 +29,24 @@ public final class JavaProgram {
      * @throws IllegalStateException with the errors of the compiler
      */
     public static JavaProgram compile(List<Path> sources, List<Path> classPath, Path classes) {
+        javac(sources, List.of("-cp", join(classPath)), classes);
+        return new JavaProgram(classes);
+    }
+
+    /**
+     * Compiles source files with the options that name their libraries.
+     *
+     * @throws IllegalStateException with the errors of the compiler
+     */
+    public static void javac(List<Path> sources, List<String> paths, Path classes) {
         List<String> arguments = new ArrayList<>(List.of("--release", "17", "-encoding", "UTF-8", "-proc:none"));
-        arguments.addAll(List.of("-parameters", "-cp", join(classPath), "-d", classes.toString()));
+        arguments.addAll(List.of("-parameters", "-d", classes.toString()));
+        arguments.addAll(paths);
         sources.forEach(source -> arguments.add(source.toString()));
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
         if (ToolProvider.getSystemJavaCompiler().run(null, errors, errors, arguments.toArray(String[]::new)) != 0) {
             throw new IllegalStateException(errors.toString(Charset.defaultCharset()));
         }
-        return new JavaProgram(classes);
     }
 
     /** Returns the command for a JVM of its own. Start it, or give it to {@link ChildProcess#run}. */

@@ -1,0 +1,29 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.reactivelock</groupId>
+    <artifactId>reactive-lock-requires</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>reactive-lock-requires-coroutines</artifactId>
+  <name>Reactive Lock: modules for coroutines</name>
+  <description>Requires the Java modules for the bridge from Reactor to coroutines</description>
+
+  <properties>
+    <library>coroutines</library>
+    <requires>
+      requires kotlinx.coroutines.reactor;
+    </requires>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.jetbrains.kotlinx</groupId>
+      <artifactId>kotlinx-coroutines-reactor</artifactId>
+      <version>${kotlinx-coroutines.version}</version>
+      <scope>provided</scope>
+    </dependency>
+  </dependencies>
+</project>
