@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.fencing.r2dbc.ProxyHints;
 import io.reactivelock.testservers.PostgresExtension;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -51,6 +54,25 @@ class PostgresDataSourceTest extends DataSourceContract {
                     new JdbcTemplate(fenced).execute("VACUUM log");
                 }))
                 .isInstanceOf(StaleTokenException.class);
+    }
+
+    @Test
+    void nativeImageHintsListEveryProxy() throws IOException {
+        List<Object> proxies = blocking.withLock(request, lease -> {
+            try (Connection connection = fenced.getConnection()) {
+                return List.of(
+                        connection,
+                        connection.createStatement(),
+                        connection.prepareStatement("SELECT 1"),
+                        connection.prepareCall("SELECT 1"),
+                        connection.getMetaData(),
+                        connection.getMetaData().getTableTypes());
+            } catch (SQLException e) {
+                throw new AssertionError(e);
+            }
+        });
+
+        ProxyHints.assertNamed("fencing-guard-jdbc", proxies);
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.r2dbc.ProxyHints;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -18,6 +19,8 @@ import io.smallrye.mutiny.helpers.test.UniAssertSubscriber;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.mutiny.sqlclient.SqlConnection;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
@@ -298,6 +301,19 @@ abstract class MutinyGuardContract {
         assertThatThrownBy(() -> await(sale))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("opens its own transaction");
+    }
+
+    /** The connection of Vert.x 4 has other interfaces than the one that the Vert.x guard lists. */
+    @Test
+    void nativeImageHintsListTheProxiesOfAWork() throws IOException {
+        List<Object> proxies = new ArrayList<>();
+        await(locked(lease -> shop.guard
+                .write(lease, connection -> Uni.createFrom().item(proxies.add(connection.getDelegate())))
+                .chain(() ->
+                        shop.sessions.write(lease, session -> Uni.createFrom().item(proxies.add(session))))));
+
+        assertThat(proxies).hasSize(2);
+        ProxyHints.assertNamed("fencing-guard-mutiny", proxies);
     }
 
     private MutinyLease advanced(LockRequest lock) {
