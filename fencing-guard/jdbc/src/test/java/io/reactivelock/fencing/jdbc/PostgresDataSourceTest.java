@@ -6,15 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.fencing.r2dbc.ProxyHints;
 import io.reactivelock.testservers.PgBouncer;
 import io.reactivelock.testservers.PgBouncerExtension;
 import io.reactivelock.testservers.PostgresExtension;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.StringReader;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -114,6 +117,25 @@ class PostgresDataSourceTest extends DataSourceContract {
 
         assertThat(database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'"))
                 .isOne();
+    }
+
+    @Test
+    void nativeImageHintsListEveryProxy() throws IOException {
+        List<Object> proxies = blocking.withLock(request, lease -> {
+            try (Connection connection = fenced.getConnection()) {
+                return List.of(
+                        connection,
+                        connection.createStatement(),
+                        connection.prepareStatement("SELECT 1"),
+                        connection.prepareCall("SELECT 1"),
+                        connection.getMetaData(),
+                        connection.getMetaData().getTableTypes());
+            } catch (SQLException e) {
+                throw new AssertionError(e);
+            }
+        });
+
+        ProxyHints.assertNamed("fencing-guard-jdbc", proxies);
     }
 
     @Test
