@@ -43,9 +43,9 @@ enum Accepted {
             "The guard must know whether the next statement commits by itself."),
     PENDING_MODE(
             Effect.OTHER_MODE,
-            "On MySQL and MariaDB, the next checked statement or commit uses up a `SET TRANSACTION`, even if it fails or"
-                    + " touches no table.",
-            "Its check needs a transaction.");
+            "On MySQL and MariaDB, a checked statement or commit counts as a transaction for `SET TRANSACTION`, even if it"
+                    + " fails or touches no table.",
+            "Its check needs a transaction, which uses up an earlier setting, and rejects a later one until it ends.");
 
     /** The way in which the contract lets a call differ. */
     enum Effect {

@@ -53,7 +53,7 @@ final class Judge<S extends Side> {
             case AUTO_COMMIT_AS_TEXT ->
                 followsBegin || ofSameSide(index, 0, size()).anyMatch(call -> call.topic() == Topic.TRANSACTIONS);
             case PENDING_MODE ->
-                ofSameSide(index, index + 1, finding.steps() - 1)
+                ofSameSide(index, index + 1 == finding.steps() ? 0 : index + 1, finding.steps() - 1)
                         .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
             default -> followsBegin;
         };

@@ -2,10 +2,12 @@ package io.reactivelock.generated.connections;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.r2dbc.postgresql.api.PostgresqlException;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.Statement;
+import io.r2dbc.spi.ValidationDepth;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.generated.Patience;
 import java.nio.ByteBuffer;
@@ -38,6 +40,9 @@ final class R2dbcSide extends Side {
     private Connection unwrapped;
     private Stream<Object> reader = Stream.empty();
     private Iterator<Object> cursor = reader.iterator();
+
+    /** With a fetch size, r2dbc-postgresql signals an error one round trip before it learns the transaction's status. */
+    private boolean awaitsStatus;
 
     R2dbcSide(int number, Connection connection, Context context) {
         super(number);
@@ -98,6 +103,10 @@ final class R2dbcSide extends Side {
     /** A driver signals a reply before it has noted that reply, and r2dbc-mariadb then sends a second BEGIN. */
     private void settle() {
         readCursor(Integer.MAX_VALUE);
+        if (awaitsStatus) {
+            awaitsStatus = false;
+            Patience.await("the status after an error", Mono.from(connection.validate(ValidationDepth.REMOTE)).toFuture());
+        }
         List<CompletableFuture<?>> turns = new ArrayList<>();
         TcpResources.get().onClient(true).forEach(loop -> turns.add(CompletableFuture.runAsync(() -> {}, loop)));
         turns.forEach(turn -> Patience.await("a turn of an event loop", turn));
@@ -127,6 +136,7 @@ final class R2dbcSide extends Side {
             }
         }
         if (first != null) {
+            awaitsStatus = first instanceof PostgresqlException;
             throw first;
         }
     }

@@ -142,13 +142,9 @@ public final class ApplicationTransaction<C> {
         return own(reported(due, entries.open(due)));
     }
 
-    /**
-     * Runs the application's begin. A refusal surfaces at the first statement, where frameworks pass it on unwrapped.
-     *
-     * @param isPlain whether the driver's begin would only begin, without any setting
-     */
-    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean isReadOnly) {
-        return own(Mono.defer(() -> entries.begin(ofDriver, isPlain, isReadOnly)))
+    /** Runs the application's begin. A refusal surfaces at the first statement, where frameworks do not wrap it. */
+    public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
+        return own(Mono.defer(() -> entries.begin(ofDriver, beginning)))
                 .doOnError(FencingException.class, gate::doom)
                 .onErrorComplete(FencingException.class)
                 .doOnSuccess(begun -> lastUse = now());

@@ -33,12 +33,8 @@ public interface Entries {
     /** Advances the fences that are due, and enters the transaction that the driver's next statement will be part of. */
     Mono<Void> open(SortedMap<String, FencingToken> due);
 
-    /**
-     * Runs the application's own begin. It must commit no write that is pending.
-     *
-     * @param isPlain whether the driver's begin would only begin, without any setting
-     */
-    Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean isReadOnly);
+    /** Runs the application's own begin. It must commit no write that is pending. */
+    Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning);
 
     /**
      * Prepares a statement for a session in auto-commit, and advances the fences that are due. {@link #after} follows.

@@ -3,6 +3,7 @@ package io.reactivelock.fencing.internal.mysql;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Beginning;
 import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
@@ -106,9 +107,9 @@ final class MySqlEntries implements Entries {
 
     /** The driver would send a BEGIN, which commits, unless the server has reported an open transaction. */
     @Override
-    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean isReadOnly) {
+    public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
         if (hasBegun) {
-            return isPlain ? Mono.empty() : check().then(ofDriver);
+            return beginning.isPlain() ? Mono.empty() : check().then(ofDriver);
         }
         hasBegun = true;
         if (hasEntered) {
@@ -116,11 +117,11 @@ final class MySqlEntries implements Entries {
             return check().then(ofDriver);
         }
         resumes = link.session().state() == SqlSession.State.AUTO_COMMIT;
-        needsDriver = !isPlain || !resumes;
+        needsDriver = !beginning.isPlain() || !resumes;
         if (!needsDriver) {
             return enter(new TreeMap<>(), "begin");
         }
-        return isReadOnly ? ofDriver : open(new TreeMap<>()).then(ofDriver);
+        return beginning.isReadOnly() ? ofDriver : open(new TreeMap<>()).then(ofDriver);
     }
 
     /** A driver with several hosts changes its session between statements, unless it knows of the transaction. */

@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Beginning;
 import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
@@ -62,6 +63,9 @@ final class PostgresEntries implements Entries {
     /** Whether the application believes that no transaction is open. */
     private volatile boolean isHidden;
 
+    /** Whether the driver has noted an isolation level for this transaction, which only its own commit forgets. */
+    private volatile boolean needsDriver;
+
     PostgresEntries(
             Link<?> link,
             PostgresFences fences,
@@ -94,7 +98,8 @@ final class PostgresEntries implements Entries {
 
     /** The entry waits for the first statement, because it takes the snapshot. */
     @Override
-    public Mono<Void> begin(Mono<Void> ofDriver, boolean isPlain, boolean isReadOnly) {
+    public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
+        needsDriver |= beginning.setsIsolation();
         return ofDriver;
     }
 
@@ -138,7 +143,7 @@ final class PostgresEntries implements Entries {
     public Mono<Void> before(UserStatement statement, boolean isReadOnly, UnaryOperator<Mono<Void>> step) {
         if (statement.has(StatementKind.COMMIT)) {
             // The commit of an aborted transaction rolls back, unless the text returns to a savepoint first.
-            boolean mayRecover = !hasEntered && statement.mayWrite();
+            boolean mayRecover = !hasEntered && statement.mayWrite() && statement.has(StatementKind.SETTING);
             return step.apply(check().onErrorComplete(error -> isAborted(error) && !mayRecover));
         }
         if (hasEntered || !statement.needsEntry(isReadOnly) || statement.has(StatementKind.MODE)) {
@@ -207,10 +212,10 @@ final class PostgresEntries implements Entries {
         return link.sendPatiently(entry()).onErrorMap(this::ofCheck).then();
     }
 
-    /** The driver's commit then finds no transaction, or ends an aborted one in its usual way. */
+    /** The driver's commit then finds no transaction or an empty one, or ends an aborted one in its usual way. */
     @Override
     public Mono<Void> commit(Mono<Void> ofDriver) {
-        return PostgresDialect.confirmed(what, link.sendPatiently(entry() + "; COMMIT"))
+        return PostgresDialect.confirmed(what, link.sendPatiently(entry() + "; COMMIT" + (needsDriver ? "; BEGIN" : "")))
                 .onErrorResume(this::isAborted, aborted -> isHidden ? link.send("ROLLBACK") : Mono.empty())
                 .onErrorMap(this::ofCheck)
                 .then(ofDriver)
@@ -233,6 +238,7 @@ final class PostgresEntries implements Entries {
         hasSessionEntry = false;
         isBegunByText = false;
         isHidden = false;
+        needsDriver = false;
         return ofSession.doOnError(e -> link.markUnusable()).onErrorComplete().then();
     }
 

@@ -4,7 +4,9 @@ import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
+import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
+import io.reactivelock.fencing.internal.Beginning;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.SessionNotes;
@@ -295,14 +297,15 @@ final class LeasedConnection {
         hasBegun = true;
         // r2dbc-mariadb decides here whether it sends a BEGIN, and would count the guard's requests if it decided later
         Mono<Void> ofDriver = Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
-        return current.begin(ofDriver, !asksReadOnly && isPlain(definition), isReadOnly);
+        boolean setsIsolation =
+                definition != null && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) != null;
+        return current.begin(ofDriver, new Beginning(!asksReadOnly && !setsIsolation && isPlain(definition), isReadOnly, setsIsolation));
     }
 
     /** A driver's own type of definition can have further attributes. */
     private static boolean isPlain(@Nullable TransactionDefinition definition) {
         return definition == null
                 || (definition.getClass().getName().startsWith("org.springframework.")
-                        && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) == null
                         && Objects.requireNonNullElse(
                                         definition.getAttribute(TransactionDefinition.LOCK_WAIT_TIMEOUT), Duration.ZERO)
                                 .isZero());
@@ -374,8 +377,15 @@ final class LeasedConnection {
      */
     private Mono<Void> switchAutoCommit(boolean value) {
         staysManual = !value && hasBegun && session().pool().isMySql();
-        return (value && isInTransaction() ? commitNow() : Mono.<Void>empty())
+        // PostgreSQL's driver begins a transaction here, and a lookup inside it would take its snapshot
+        Mono<Void> first = value ? (isInTransaction() ? commitNow() : Mono.empty()) : usable();
+        return first
                 .then(Mono.defer(() -> Mono.from(real.setAutoCommit(value))));
+    }
+
+    /** r2dbc-mariadb counts its connection as open until the server has closed it. */
+    Mono<Boolean> validate(ValidationDepth depth) {
+        return Mono.defer(() -> watch.isDisposed() ? Mono.just(false) : Mono.from(real.validate(depth)));
     }
 
     Mono<Void> close() {

@@ -4,10 +4,12 @@ import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
+import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.fencing.internal.Handle;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
 import java.lang.reflect.Method;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
@@ -55,7 +57,8 @@ final class LeasedHandle extends Handle {
                 yield R2dbcHandle.like(validated, connection.createSavepoint(String.valueOf(arguments[0])));
             }
             case "close" -> connection.close();
-            case "getNotifications", "cancelRequest", "validate" -> method.invoke(target, arguments);
+            case "validate" -> connection.validate((ValidationDepth) Objects.requireNonNull(arguments[0], "depth"));
+            case "getNotifications", "cancelRequest" -> method.invoke(target, arguments);
             default -> {
                 Object value = method.invoke(R2dbcHandle.receiver(real, method, connection.gate()), arguments);
                 Object lent = lent(

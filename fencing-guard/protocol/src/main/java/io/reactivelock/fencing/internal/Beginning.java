@@ -1,0 +1,8 @@
+package io.reactivelock.fencing.internal;
+
+/**
+ * The settings with which an application begins a transaction.
+ *
+ * @param isPlain whether the driver's begin would only begin, without any setting
+ */
+public record Beginning(boolean isPlain, boolean isReadOnly, boolean setsIsolation) {}
