@@ -4,10 +4,12 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.testservers.MySqlExtension;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Both drivers on the default server. */
+@Tag("full")
 class JdbcMariaDbPoolsTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

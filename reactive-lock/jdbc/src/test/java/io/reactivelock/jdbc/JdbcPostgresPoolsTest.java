@@ -5,11 +5,13 @@ import static io.reactivelock.jdbc.Store.PATIENCE;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.testservers.PostgresServer;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("full")
 class JdbcPostgresPoolsTest extends PoolsContract {
     JdbcPostgresPoolsTest() {
         super(

@@ -105,7 +105,9 @@ final class R2dbcSide extends Side {
         readCursor(Integer.MAX_VALUE);
         if (awaitsStatus) {
             awaitsStatus = false;
-            Patience.await("the status after an error", Mono.from(connection.validate(ValidationDepth.REMOTE)).toFuture());
+            Patience.await(
+                    "the status after an error",
+                    Mono.from(connection.validate(ValidationDepth.REMOTE)).toFuture());
         }
         List<CompletableFuture<?>> turns = new ArrayList<>();
         TcpResources.get().onClient(true).forEach(loop -> turns.add(CompletableFuture.runAsync(() -> {}, loop)));

@@ -15,12 +15,14 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.mariadb.jdbc.MariaDbPoolDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The connections that the guard returns to a pool, with both drivers for MySQL and MariaDB. */
+@Tag("full")
 class MariaDbPoolsTest {
     @RegisterExtension
     static final MySqlExtension SERVER = new MySqlExtension();

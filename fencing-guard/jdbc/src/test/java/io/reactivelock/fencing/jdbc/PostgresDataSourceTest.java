@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -66,6 +67,7 @@ class PostgresDataSourceTest extends DataSourceContract {
     }
 
     @Test
+    @Tag("full")
     @ExtendWith(PgBouncerExtension.class)
     void behindAPoolerOnlyAProcedureThatCommitsIsRefused() { // E23
         String call = committingProcedure(sleepInProcedure(0));

@@ -17,12 +17,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The request queue of r2dbc-mysql loses a request if two threads are inside its {@code offer} at once. */
+@Tag("full")
 class RequestQueueTest {
     @RegisterExtension
     static final MySqlExtension SERVER = new MySqlExtension();

@@ -11,12 +11,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.publisher.Mono;
 
 /** A change of a fence waits for the transactions that have entered it, and ends only those that remain. (E1, E13) */
+@Tag("full")
 class EndedSessionsTest extends EntryFixture {
     static Stream<String> changes() {
         return Stream.of(

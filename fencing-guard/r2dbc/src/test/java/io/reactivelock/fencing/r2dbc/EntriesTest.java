@@ -6,12 +6,14 @@ import static io.reactivelock.fencing.r2dbc.Terminal.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 /** The entry of an application's transaction demands the exact token, and is otherwise invisible. (E1, E23) */
+@Tag("full")
 class EntriesTest extends EntryFixture {
     private static final String SETTINGS =
             "SELECT concat_ws(' ', current_user, string_agg(setting, ' ' ORDER BY name))" + " FROM pg_settings";

@@ -8,10 +8,12 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.testservers.PgBouncer;
 import io.reactivelock.testservers.PgBouncerExtension;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Entries behind PgBouncer in transaction mode. The tests run only if PgBouncer is installed. */
+@Tag("full")
 class PooledEntriesTest extends EntryFixture {
     @RegisterExtension
     static final PgBouncerExtension BOUNCER = new PgBouncerExtension();

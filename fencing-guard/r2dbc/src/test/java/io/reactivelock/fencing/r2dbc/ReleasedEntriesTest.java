@@ -5,11 +5,13 @@ import static io.reactivelock.fencing.r2dbc.Terminal.ENDED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Entries on an upgraded schema, while released instances start and install their functions again. */
+@Tag("full")
 class ReleasedEntriesTest extends EntryFixture {
     static Stream<GuardVersion> releases() {
         return Stream.of(GuardVersion.values()).filter(version -> version != GuardVersion.CURRENT);

@@ -5,9 +5,11 @@ import static io.reactivelock.fencing.r2dbc.Terminal.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A session enters a resource for a procedure that commits. */
+@Tag("full")
 class SessionEntriesTest extends EntryFixture {
     private static final String LEAVE = "SELECT fencing_guard_leave_session('a')";
 

@@ -296,10 +296,13 @@ final class LeasedConnection {
         hasLeftAutoCommit |= !isInTransaction();
         hasBegun = true;
         // r2dbc-mariadb decides here whether it sends a BEGIN, and would count the guard's requests if it decided later
-        Mono<Void> ofDriver = Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
+        Mono<Void> ofDriver =
+                Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
         boolean setsIsolation =
                 definition != null && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) != null;
-        return current.begin(ofDriver, new Beginning(!asksReadOnly && !setsIsolation && isPlain(definition), isReadOnly, setsIsolation));
+        return current.begin(
+                ofDriver,
+                new Beginning(!asksReadOnly && !setsIsolation && isPlain(definition), isReadOnly, setsIsolation));
     }
 
     /** A driver's own type of definition can have further attributes. */
@@ -366,9 +369,10 @@ final class LeasedConnection {
 
     /** The drivers for MySQL keep the mode during a begun transaction, so turning it on again commits nothing. */
     Mono<Void> setAutoCommit(boolean value) {
-        return unlessEnding(turns.run(() -> value && hasLeftAutoCommit && !staysManual && session().pool().isMySql()
-                ? Mono.empty()
-                : switchAutoCommit(value)));
+        return unlessEnding(turns.run(() ->
+                value && hasLeftAutoCommit && !staysManual && session().pool().isMySql()
+                        ? Mono.empty()
+                        : switchAutoCommit(value)));
     }
 
     /**
@@ -379,8 +383,7 @@ final class LeasedConnection {
         staysManual = !value && hasBegun && session().pool().isMySql();
         // PostgreSQL's driver begins a transaction here, and a lookup inside it would take its snapshot
         Mono<Void> first = value ? (isInTransaction() ? commitNow() : Mono.empty()) : usable();
-        return first
-                .then(Mono.defer(() -> Mono.from(real.setAutoCommit(value))));
+        return first.then(Mono.defer(() -> Mono.from(real.setAutoCommit(value))));
     }
 
     /** r2dbc-mariadb counts its connection as open until the server has closed it. */

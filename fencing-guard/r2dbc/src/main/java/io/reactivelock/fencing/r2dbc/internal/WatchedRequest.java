@@ -186,7 +186,8 @@ final class WatchedRequest extends Handle {
             return new Object[] {note.andThen((Function<Result.Segment, ?>) reader)};
         }
         if (method.getName().equals("filter") && arguments[0] instanceof Predicate<?> filter) {
-            Predicate<Result.Segment> noting = segment -> ((Predicate<Result.Segment>) filter).test(note.apply(segment));
+            Predicate<Result.Segment> noting =
+                    segment -> ((Predicate<Result.Segment>) filter).test(note.apply(segment));
             return new Object[] {noting};
         }
         return arguments;
