@@ -2,6 +2,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.jdbc.JdbcLockBackend;
 import java.net.URI;
+import java.time.Duration;
 import javax.naming.Referenceable; // a supertype of the driver's class, whose module the compiler needs
 import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -9,7 +10,8 @@ import reactor.core.publisher.Mono;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
-        JdbcLockBackend backend = JdbcLockBackend.create(dataSource());
+        JdbcLockBackend backend = JdbcLockBackend.create(dataSource())
+                .replyTimeout(Duration.ofMinutes(2));
         backend.createSchema().block();
         LockClient locks = LockClient.create(backend);
         locks.connect().block(); // a cold JVM can take longer than a request may

@@ -2,11 +2,13 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.mysql.MySqlLockBackend;
+import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
-        MySqlLockBackend backend = MySqlLockBackend.create(ConnectionFactories.get(System.getenv("MYSQL")));
+        MySqlLockBackend backend = MySqlLockBackend.create(ConnectionFactories.get(System.getenv("MYSQL")))
+                .replyTimeout(Duration.ofMinutes(2));
         backend.createSchema().block();
         LockClient locks = LockClient.create(backend);
         locks.connect().block(); // a cold JVM can take longer than a request may
