@@ -215,8 +215,8 @@ final class PostgresEntries implements Entries {
     /** The driver's commit then finds no transaction or an empty one, or ends an aborted one in its usual way. */
     @Override
     public Mono<Void> commit(Mono<Void> ofDriver) {
-        return PostgresDialect.confirmed(
-                        what, link.sendPatiently(entry() + "; COMMIT" + (needsDriver ? "; BEGIN" : "")))
+        String end = needsDriver ? "COMMIT; BEGIN" : "COMMIT";
+        return PostgresDialect.confirmed(what, link.sendPatiently(entry() + "; " + end))
                 .onErrorResume(this::isAborted, aborted -> isHidden ? link.send("ROLLBACK") : Mono.empty())
                 .onErrorMap(this::ofCheck)
                 .then(ofDriver)
