@@ -53,10 +53,13 @@ class LeasedConnectionTest {
     void anEndThatOvertakesAStartingWriteDoesNotWaitForIt(Function<LeasedConnection, Mono<Void>> ending) { // E23
         CompletableFuture<CompletableFuture<Void>> end = new CompletableFuture<>();
 
-        CompletableFuture<Void> write = onLeased(connection -> connection
-                        .send(connection.real(), Mono.empty(), UserStatement.WRITING)
-                        .doFirst(() -> end.complete(ending.apply(connection).toFuture()))
-                        .then())
+        // The write starts on the connection's event loop, so the reply to the end cannot arrive before it.
+        Function<LeasedConnection, Mono<Void>> overtaken = connection -> connection
+                .send(connection.real(), Mono.empty(), UserStatement.WRITING)
+                .doFirst(() -> end.complete(ending.apply(connection).toFuture()))
+                .then();
+        CompletableFuture<Void> write = onLeased(
+                        connection -> connection.begin(null).then(overtaken.apply(connection)))
                 .toFuture();
 
         assertThat(end.thenCompose(Function.identity())).succeedsWithin(PATIENCE);
