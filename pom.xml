@@ -548,6 +548,13 @@
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-dbcp2</artifactId>
         <version>2.14.0</version>
+        <exclusions>
+          <!-- Its version of this API has the javax packages, and would replace the one that Hibernate needs. -->
+          <exclusion>
+            <groupId>jakarta.transaction</groupId>
+            <artifactId>jakarta.transaction-api</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>net.javacrumbs.shedlock</groupId>

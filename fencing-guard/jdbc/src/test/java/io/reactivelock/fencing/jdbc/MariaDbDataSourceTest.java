@@ -3,7 +3,7 @@ package io.reactivelock.fencing.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
@@ -55,7 +55,7 @@ class MariaDbDataSourceTest extends MySqlDataSourceContract {
                         connection.commit();
                     }
                 }))
-                .isInstanceOfAny(StaleTokenException.class, SQLException.class);
+                .isInstanceOfAny(FencingException.class, SQLException.class);
         assertThat(amount()).isZero();
     }
 }
