@@ -161,6 +161,22 @@ abstract class DataSourceContract {
         lease.lost().block(PATIENCE);
     }
 
+    @Test
+    void aRefusedAdvanceLeavesNoTransaction() throws SQLException { // W3
+        try (Connection connection = fenced.getConnection();
+                Statement statement = connection.createStatement()) {
+            assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                        overtake(lease);
+                        statement.execute("SELECT 1");
+                    }))
+                    .isInstanceOf(StaleTokenException.class);
+
+            statement.executeUpdate(Writer.sql(resource));
+        }
+
+        assertThat(amount()).isOne();
+    }
+
     @ParameterizedTest
     @EnumSource
     void commitsTheHoldersWriteAndRejectsAStaleOne(Writer writer) throws SQLException { // E1, W3

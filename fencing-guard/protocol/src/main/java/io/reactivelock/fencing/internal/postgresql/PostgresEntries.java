@@ -86,7 +86,13 @@ final class PostgresEntries implements Entries {
 
     @Override
     public Mono<Void> advance(SortedMap<String, FencingToken> due) {
-        return due.isEmpty() ? Mono.empty() : own(fences.advanceAsText(due)).then();
+        if (due.isEmpty()) {
+            return Mono.empty();
+        }
+        // A refused advance leaves its own transaction aborted, which a driver in auto-commit would not roll back.
+        return own(fences.advanceAsText(due))
+                .doOnError(e -> isBegunByText = true)
+                .then();
     }
 
     @Override
