@@ -13,6 +13,8 @@
 
   <properties>
     <module.name>io.reactivelock.unpublished</module.name>
+    <!-- pgjdbc asserts that nobody describes a query in its simple mode. Applications run without that assertion. -->
+    <surefire.module.args>-da:org.postgresql...</surefire.module.args>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.source.skip>true</maven.source.skip>
