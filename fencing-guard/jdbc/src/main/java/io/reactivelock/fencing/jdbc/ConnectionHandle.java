@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
@@ -137,6 +138,9 @@ abstract class ConnectionHandle {
                     default -> call(self, method, arguments == null ? NO_ARGUMENTS : arguments, call);
                 };
             } catch (FencingException e) {
+                if (e instanceof StaleTokenException && method.getName().equals("executeQuery")) {
+                    throw e; // Hibernate's find takes an SQLException of PostgreSQL for a missing row
+                }
                 throw JdbcCalls.asSql(e);
             }
         }
