@@ -154,14 +154,21 @@
     <surefire.module.args/>
     <!-- Test JVMs end before the second JIT compiler pays off. A long run enables it with -Dsurefire.jit.args= -->
     <surefire.jit.args>-XX:TieredStopAtLevel=1</surefire.jit.args>
+    <!-- A test JVM spends most of its time on loading classes. Huge pages, where the system has them, and a metaspace
+         that needs no early collections make that faster. -->
+    <surefire.memory.args>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:MetaspaceSize=256m -XX:+UseSerialGC -Xmx1g</surefire.memory.args>
+    <!-- Verifying the libraries' bytecode takes a seventh of that time. The nightly tests and the users' programs of
+         the integration tests still verify it. -->
+    <surefire.verifier.args>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</surefire.verifier.args>
     <!-- Test JVMs per module. Tests mostly wait, so only a module that delays other modules needs more. -->
     <surefire.forks>1</surefire.forks>
-    <!-- a module's additional flags for Error Prone -->
-    <error-prone.module.args/>
+    <!-- the sources that annotation processors write, which Error Prone leaves alone -->
+    <error-prone.excluded>.*/generated-(test-)?sources/.*</error-prone.excluded>
     <!-- published modules need Javadoc on their whole API; other modules override this -->
     <doclint.groups>all/protected</doclint.groups>
-    <!-- BlockHound redefines JDK methods, which JDK 13 and newer allow only with this flag -->
-    <blockhound.args>-XX:+AllowRedefinitionToAddDeleteMethods -XX:+EnableDynamicAgentLoading</blockhound.args>
+    <!-- BlockHound redefines JDK methods, which JDK 13 and newer allow only with a deprecated flag. Each test JVM would
+         print a warning about it. -->
+    <blockhound.args>-XX:-PrintWarnings -XX:+AllowRedefinitionToAddDeleteMethods -XX:+EnableDynamicAgentLoading</blockhound.args>
   </properties>
 
   <dependencyManagement>
@@ -723,7 +730,7 @@
           <forkCount>${surefire.forks}</forkCount>
           <!-- Netty watches every buffer for leaks. It records no accesses (targetRecords), which would take a quarter
                of the time. -->
-          <argLine>${blockhound.args} -XX:+UseSerialGC ${surefire.jit.args} ${surefire.module.args} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Xmx1g</argLine>
+          <argLine>${blockhound.args} ${surefire.memory.args} ${surefire.verifier.args} ${surefire.jit.args} ${surefire.module.args} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- the logs have files of their own -->
           <enableOutErrElements>false</enableOutErrElements>
@@ -908,39 +915,54 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
               </compilerArgs>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${error-prone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
-                </path>
-              </annotationProcessorPaths>
             </configuration>
             <executions>
               <execution>
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.module.args}</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepExcludedPaths:${error-prone.excluded}</arg>
                   </compilerArgs>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${error-prone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
                 </configuration>
               </execution>
               <execution>
                 <id>default-testCompile</id>
                 <configuration>
+                  <!-- This compiler loads Error Prone once for all modules, where the plugin loads it for each. It
+                       cannot run NullAway, but an unexpected null fails its test anyway. -->
+                  <compilerId>javac-with-errorprone</compilerId>
                   <compilerArgs combine.children="append">
                     <arg>-Xdoclint:-missing</arg>
-                    <!-- without NullAway: an unexpected null fails its test anyway -->
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:OFF -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.module.args}</arg>
+                    <arg>-XepDisableWarningsInGeneratedCode</arg>
+                    <arg>-XepExcludedPaths:${error-prone.excluded}</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
             </executions>
+            <dependencies>
+              <dependency>
+                <groupId>org.codehaus.plexus</groupId>
+                <artifactId>plexus-compiler-javac-errorprone</artifactId>
+                <version>2.16.2</version>
+              </dependency>
+              <dependency>
+                <groupId>com.google.errorprone</groupId>
+                <artifactId>error_prone_core</artifactId>
+                <version>${error-prone.version}</version>
+              </dependency>
+            </dependencies>
           </plugin>
         </plugins>
       </build>
@@ -1029,6 +1051,7 @@
       </modules>
       <properties>
         <excludedGroups>none</excludedGroups>
+        <surefire.verifier.args/>
       </properties>
     </profile>
 

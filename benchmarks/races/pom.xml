@@ -10,11 +10,6 @@
   <artifactId>benchmarks-races</artifactId>
   <name>Benchmarks: races</name>
 
-  <properties>
-    <!-- jcstress does not mark its code as generated -->
-    <error-prone.module.args>-XepExcludedPaths:.*/generated-test-sources/.*</error-prone.module.args>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.reactivelock</groupId>

@@ -13,8 +13,6 @@
   <properties>
     <!-- the tests measure no speed, so they may run beside another JMH process -->
     <surefire.module.args>-Djmh.ignoreLock=true</surefire.module.args>
-    <!-- JMH's generated code calls Thread.yield, which Error Prone rejects -->
-    <error-prone.module.args>-XepExcludedPaths:.*/generated-sources/.*</error-prone.module.args>
     <surefire.forks>2</surefire.forks>
   </properties>
 

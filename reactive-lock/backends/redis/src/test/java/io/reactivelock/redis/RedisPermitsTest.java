@@ -33,6 +33,7 @@ class RedisPermitsTest {
     }
 
     @Nested
+    @Execution(ExecutionMode.CONCURRENT)
     class OfABackend implements PermitHandOffContract, RedisDirectoryContract {
         @Override
         public LockBackend backend() {
