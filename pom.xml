@@ -154,9 +154,9 @@
     <surefire.module.args/>
     <!-- Test JVMs end before the second JIT compiler pays off. A long run enables it with -Dsurefire.jit.args= -->
     <surefire.jit.args>-XX:TieredStopAtLevel=1</surefire.jit.args>
-    <!-- A test JVM spends most of its time on loading classes. Huge pages, where the system has them, and a metaspace
-         that needs no early collections make that faster. -->
-    <surefire.memory.args>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:MetaspaceSize=256m -XX:+UseSerialGC -Xmx1g</surefire.memory.args>
+    <!-- A test JVM spends most of its time on loading classes. Huge pages, where the system has them, a metaspace
+         that needs no early collections, and a young generation that stays in the caches make that faster. -->
+    <surefire.memory.args>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:MetaspaceSize=256m -XX:+UseSerialGC -Xmn64m -Xmx1g</surefire.memory.args>
     <!-- Verifying the libraries' bytecode takes a seventh of that time. The nightly tests and the users' programs of
          the integration tests still verify it. -->
     <surefire.verifier.args>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</surefire.verifier.args>

@@ -35,6 +35,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -91,6 +92,7 @@ class LeaseLockTest {
 
     @Test
     @DisplayName("costs no memory unless it is held or awaited")
+    @Tag("long")
     void costsNoMemoryUnlessHeldOrAwaited() throws Exception {
         for (int key = 0; key < 1_000_000; key++) {
             registry.obtain(key);

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -35,6 +36,7 @@ import reactor.core.scheduler.Schedulers;
  * Races cancels with grants on real threads, against a server that answers from other threads. The test is in the
  * engine's package, so that it can assert that the engine holds nothing afterwards.
  */
+@Tag("long")
 class CancelRaceTest {
     private static final int RACES = Integer.getInteger("reactivelock.races", 20_000);
     private static final List<String> NAMES =

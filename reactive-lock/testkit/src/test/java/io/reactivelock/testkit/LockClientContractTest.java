@@ -2,6 +2,7 @@ package io.reactivelock.testkit;
 
 import io.reactivelock.spi.LockBackend;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -42,6 +43,7 @@ class LockClientContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("long")
     class OnRealTime implements LockCancellationContract, LockQueueContract {
         private final LockBackend backend = InMemoryLockBackend.create();
 

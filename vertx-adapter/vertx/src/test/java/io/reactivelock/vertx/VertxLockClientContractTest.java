@@ -46,6 +46,7 @@ class VertxLockClientContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("long")
     class InMemory implements LockClientContract, LockQueueContract {
         private final LockBackend backend = InMemoryLockBackend.create();
 

@@ -165,7 +165,7 @@ class WriteStatementTest {
                 "SELECT ",
             })
     void quotesNoMoreThanTheBeginningOfALongStatement(String beginning) {
-        String sql = beginning + "1".repeat(10_000_000);
+        String sql = beginning + "1".repeat(1_000_000);
 
         assertThatThrownBy(() -> WriteStatement.parse(sql))
                 .isInstanceOf(IllegalArgumentException.class)

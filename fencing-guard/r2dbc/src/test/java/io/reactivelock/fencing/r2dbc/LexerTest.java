@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Compares the guard's SQL lexer with the server's. Both must find the same parameters, because the guard numbers the
  * fence's parameters after the user's.
  */
+@Tag("full")
 class LexerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

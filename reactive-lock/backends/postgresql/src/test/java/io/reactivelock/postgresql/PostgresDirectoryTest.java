@@ -31,11 +31,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The cases of the directory that the contracts cannot set up. All tests use the name "a". */
+@Tag("full")
 class PostgresDirectoryTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Permits ONE_OF_ONE = new Permits(1, 1);

@@ -31,11 +31,13 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
+@Tag("full")
 class RedisWaitQueueTest {
     private static final WaitSignal RECHECK = new WaitSignal.Recheck();
     private static final String PROBE = "000000000000000000000000000000ff 1 1 0 1000 1";

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class OnceTest extends OnceContract {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

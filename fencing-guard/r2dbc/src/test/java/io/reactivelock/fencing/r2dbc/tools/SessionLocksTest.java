@@ -8,12 +8,14 @@ import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testservers.PostgresExtension;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
 /** Proves the hazards of {@code pg_advisory_lock} that the manual names as the reason to offer no tool for it. */
+@Tag("full")
 class SessionLocksTest extends ToolScenarios {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

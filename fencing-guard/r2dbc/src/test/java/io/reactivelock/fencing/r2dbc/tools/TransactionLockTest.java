@@ -9,12 +9,14 @@ import io.reactivelock.fencing.r2dbc.InitializingFactory;
 import io.reactivelock.fencing.r2dbc.Outcome;
 import io.reactivelock.testservers.PostgresExtension;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
+@Tag("full")
 class TransactionLockTest extends TransactionLockContract {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
+@Tag("full")
 class VersionedWriteTest extends VersionedWriteContract {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

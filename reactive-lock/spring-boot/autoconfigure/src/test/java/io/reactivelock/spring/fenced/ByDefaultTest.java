@@ -2,8 +2,10 @@ package io.reactivelock.spring.fenced;
 
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.testservers.PostgresServer;
+import org.junit.jupiter.api.Tag;
 import org.springframework.r2dbc.core.DatabaseClient;
 
+@Tag("full")
 class ByDefaultTest extends ByDefaultContract {
     @Override
     String newDatabase() {
