@@ -130,7 +130,8 @@
     <!-- the compiler's version; its output runs on Kotlin 2.1 and newer -->
     <kotlin.version>2.3.21</kotlin.version>
     <kotlinx-coroutines.version>1.10.2</kotlinx-coroutines.version>
-    <!-- compiles inside Maven, because a daemon costs more than it saves, and outlives the build -->
+    <!-- Kotlin compiles inside Maven, because a daemon costs more than it saves, and outlives the build. The compiler
+         sets a system property, which can vanish in a parallel build, so .mvn/jvm.config defines it from the start. -->
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
 
     <!-- 2.42.0 is the last Error Prone that runs on JDK 17 -->
