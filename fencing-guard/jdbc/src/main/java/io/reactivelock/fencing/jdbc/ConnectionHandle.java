@@ -176,11 +176,9 @@ abstract class ConnectionHandle {
         Object call(Object self, Method method, @Nullable Object[] arguments, Call<?> call) throws SQLException {
             Object first = arguments[0];
             return switch (method.getName()) {
-                case "createStatement", "prepareStatement", "prepareCall" ->
-                    new OfStatement(
-                                    (Statement) Objects.requireNonNull(pass(call)),
-                                    first instanceof String sql ? sql : null)
-                            .as(method.getReturnType());
+                case "createStatement", "prepareStatement" -> statement(pass(call), first, method);
+                // the drivers for MySQL look up the parameters of the routine
+                case "prepareCall" -> statement(ask(call), first, method);
                 case "getMetaData" -> new OfMetaData(Objects.requireNonNull(pass(call))).as(DatabaseMetaData.class);
                 case "setSavepoint" -> join(UserStatement.JOINING, call);
                 case "setSchema", "setCatalog" -> join(UserStatement.NONE.then(StatementKind.SCHEMA), call);
@@ -204,6 +202,12 @@ abstract class ConnectionHandle {
                         "endRequest" -> pass(call);
                 default -> ask(call);
             };
+        }
+
+        private Object statement(@Nullable Object ofDriver, @Nullable Object text, Method method) {
+            return new OfStatement(
+                            (Statement) Objects.requireNonNull(ofDriver), text instanceof String sql ? sql : null)
+                    .as(method.getReturnType());
         }
     }
 

@@ -8,9 +8,7 @@ import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.StatementText;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
-import java.sql.BatchUpdateException;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -43,9 +41,6 @@ final class FencedConnection extends ConnectionHandle {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
     private static final Pattern CALL_ESCAPE = Pattern.compile("^\\s*+\\{\\s*+(?:\\?\\s*+=)?");
 
-    /** The fetch size with which Connector/J streams a result. It refuses all other statements meanwhile. */
-    private static final int EXCLUSIVE_STREAM = Integer.MIN_VALUE;
-
     private static final UserStatement UNREAD_SETTING =
             UserStatement.NONE.then(List.of(StatementKind.SCHEMA, StatementKind.MODE));
 
@@ -54,23 +49,18 @@ final class FencedConnection extends ConnectionHandle {
     private final Lock turn = new ReentrantLock();
 
     // Guarded by turn
+    private final Results results;
     private @Nullable FencedTransaction transaction;
     private boolean hasOtherTransaction;
     private boolean isReadOnly;
     private boolean isEvicted;
     private List<BoundLease> lastLeases;
     private Thread lastHolder = Thread.currentThread();
-    private @Nullable Diagnostics kept;
-
-    /** A statement under a lease whose rows the application is still reading from the server. */
-    private @Nullable Statement streaming;
-
-    /** The effects of that statement, if it was sent in auto-commit and the guard has yet to commit it. */
-    private @Nullable UserStatement uncommitted;
 
     FencedConnection(Connection real, LazyDatabase lazyDatabase) {
         super(real);
         this.lazyDatabase = lazyDatabase;
+        this.results = new Results(real, notes);
         this.lastLeases = ThreadLeases.fencedBy(lazyDatabase.source());
     }
 
@@ -176,14 +166,8 @@ final class FencedConnection extends ConnectionHandle {
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     private @Nullable Object step(boolean sends, Call<?> call) throws SQLException {
         return pass(() -> {
-            if (sends && streaming != null && !streaming.isClosed() && streaming.getFetchSize() == EXCLUSIVE_STREAM) {
-                // The driver's refusal is the application's error. For a statement of the guard it would look like a
-                // loss.
-                try (Statement probe = real.createStatement()) {
-                    probe.execute("DO 0");
-                }
-            }
             if (sends) {
+                results.requireFreeWire();
                 endStream();
             }
             if (transaction != null && isPostgres() && !real.isClosed() && !hasBegunOnServer()) {
@@ -254,11 +238,11 @@ final class FencedConnection extends ConnectionHandle {
         }
         notes.sending(statement);
         if (open.watches(statement, isAlone)) {
-            return watched(open, running, statement, isAlone, call);
+            return results.sendWatched(open, running, statement, isAlone, call);
         }
         try {
             Object result = open.send(running, statement, call);
-            streaming = running != null && running.getFetchSize() == EXCLUSIVE_STREAM ? running : null;
+            results.sentUnwatched(running);
             return result;
         } finally {
             if (isAlone) {
@@ -305,80 +289,11 @@ final class FencedConnection extends ConnectionHandle {
         }
     }
 
-    /**
-     * Sends a statement, and takes the guard's step after it. On MySQL, a query that streams is committed at its last
-     * row. Any other result is read before the commit, as PostgreSQL's driver does in auto-commit anyway.
-     */
-    private @Nullable Object watched(
-            FencedTransaction own, @Nullable Statement running, UserStatement statement, boolean isAlone, Call<?> call)
-            throws SQLException {
-        int fetchSize = running == null || running.isClosed() ? 0 : running.getFetchSize();
-        boolean streams = fetchSize != 0
-                && isAlone
-                && !isPostgres()
-                && statement.weight() == StatementKind.QUERY
-                && statement.boundary() == null;
-        Object result;
-        try {
-            result = own.send(
-                    running,
-                    statement,
-                    running == null || streams || fetchSize == 0 ? call : whole(running, fetchSize, call));
-        } catch (SQLException | RuntimeException e) {
-            after(own, running, statement, e);
-            throw e;
-        }
-        if (streams && (result instanceof ResultSet || Boolean.TRUE.equals(result))) {
-            streaming = running;
-            uncommitted = statement;
-        } else {
-            after(own, running, statement, null);
-        }
-        return result;
-    }
-
-    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
-    private static Call<?> whole(Statement running, int fetchSize, Call<?> call) {
-        return () -> {
-            running.setFetchSize(0);
-            try {
-                return call.run();
-            } finally {
-                running.setFetchSize(fetchSize);
-            }
-        };
-    }
-
-    /** A refused commit outranks the statement's own error, because the counts of a failed batch would be untrue. */
-    private void after(
-            FencedTransaction own, @Nullable Statement running, UserStatement statement, @Nullable Exception failure)
-            throws SQLException {
-        try {
-            kept = running == null || isPostgres() || own.hasEvicted() || running.isClosed()
-                    ? null
-                    : Diagnostics.of(real, running);
-        } catch (SQLException e) {
-            kept = null;
-            LOG.debug("Could not read the warnings of a statement; its commit reports a lost connection", e);
-        }
-        if (kept != null && kept.ofStatement() != null) {
-            notes.loseCounts(); // MariaDB's driver hands out each warning only once
-        }
-        try {
-            own.after(statement, failure != null);
-        } catch (SQLException | RuntimeException e) {
-            if (failure == null || failure instanceof BatchUpdateException) {
-                throw e;
-            }
-            FencedTransaction.suppress(failure, e);
-        }
-    }
-
     @Override
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     void resultEnded(Statement of) throws SQLException {
         pass(() -> {
-            if (of == streaming) {
+            if (results.isStreaming(of)) {
                 endStream();
             }
             return null;
@@ -386,20 +301,14 @@ final class FencedConnection extends ConnectionHandle {
     }
 
     private void endStream() throws SQLException {
-        Statement running = streaming;
-        UserStatement statement = uncommitted;
-        streaming = null;
-        uncommitted = null;
-        if (statement != null && transaction != null) {
-            after(transaction, running, statement, null);
-            forgetEndedTransaction();
-        }
+        results.endStream(transaction);
+        forgetEndedTransaction();
     }
 
     @Override
     String textFor(String sql) throws SQLException {
-        Diagnostics last = notes.hasLostCounts() && !leases().isEmpty() ? kept : null;
-        return last == null
+        Diagnostics last = results.replaced();
+        return last == null || leases().isEmpty()
                 ? sql
                 : Objects.requireNonNullElse(lazyDatabase.of(real).guard().withRowCount(sql, last.rows()), sql);
     }
@@ -407,7 +316,7 @@ final class FencedConnection extends ConnectionHandle {
     @Override
     @Nullable
     Object warnings(@Nullable Statement of, @Nullable Object ofDriver) {
-        Diagnostics last = notes.hasLostCounts() ? kept : null;
+        Diagnostics last = results.replaced();
         if (last == null) {
             return ofDriver;
         }
@@ -425,15 +334,18 @@ final class FencedConnection extends ConnectionHandle {
                     close();
                     return null;
                 });
+            case "setReadOnly" ->
+                step(false, () -> {
+                    call.run();
+                    isReadOnly = Boolean.TRUE.equals(argument);
+                    return null;
+                });
             default ->
                 step(transaction != null, () -> {
-                    switch (method) {
-                        case "setAutoCommit" -> setAutoCommit(Boolean.TRUE.equals(argument));
-                        case "setReadOnly" -> {
-                            call.run();
-                            isReadOnly = Boolean.TRUE.equals(argument);
-                        }
-                        default -> end(method.equals("commit"), call);
+                    if (method.equals("setAutoCommit")) {
+                        setAutoCommit(Boolean.TRUE.equals(argument));
+                    } else {
+                        end(method.equals("commit"), call);
                     }
                     return null;
                 });
@@ -501,10 +413,8 @@ final class FencedConnection extends ConnectionHandle {
     /** Rolls back what is open under a lease, because some pools commit it, or pass it on to their next borrower. */
     private void close() throws SQLException {
         try (real) {
-            if (streaming != null) {
-                streaming.close();
-                endStream();
-            }
+            results.closeStream();
+            endStream();
             if (transaction != null) {
                 transaction.rollBack();
             } else if (hasUnseenTransaction() && !real.getAutoCommit()) {

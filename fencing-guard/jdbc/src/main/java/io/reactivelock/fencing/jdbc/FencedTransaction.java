@@ -71,6 +71,10 @@ final class FencedTransaction {
         return refusal(List.of(lease), "the lease has ended, so nothing more is sent or committed");
     }
 
+    boolean isOnPostgres() {
+        return database.product() == Product.POSTGRESQL;
+    }
+
     boolean isOver() {
         return isOver;
     }
@@ -118,7 +122,7 @@ final class FencedTransaction {
     /** PostgreSQL's driver would put its own BEGIN ahead of the guard's text. Its change of the mode sends nothing. */
     private void start(Function<SortedMap<String, FencingToken>, Mono<Void>> step) throws SQLException {
         orRollBack(() -> {
-            boolean switches = database.product() == Product.POSTGRESQL && !real.getAutoCommit();
+            boolean switches = isOnPostgres() && !real.getAutoCommit();
             SortedMap<String, FencingToken> due = database.toAdvance(leases);
             if (switches) {
                 real.setAutoCommit(true);

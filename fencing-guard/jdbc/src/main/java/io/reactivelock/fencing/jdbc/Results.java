@@ -1,0 +1,151 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import java.sql.BatchUpdateException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.jspecify.annotations.Nullable;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Keeps the guard's step after a statement from disturbing that statement's result: it lets rows stream, and saves the
+ * warnings and counts that the step replaces. One instance serves a {@link FencedConnection}, in its turn.
+ */
+final class Results {
+    private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
+
+    /** The fetch size with which Connector/J streams a result. It refuses all other statements meanwhile. */
+    private static final int EXCLUSIVE_STREAM = Integer.MIN_VALUE;
+
+    private final Connection real;
+    private final SessionNotes notes;
+    private @Nullable Diagnostics kept;
+
+    /** A statement under a lease whose rows the application is still reading from the server. */
+    private @Nullable Statement streaming;
+
+    /** The effects of that statement, if it was sent in auto-commit and the guard has yet to commit it. */
+    private @Nullable UserStatement uncommitted;
+
+    Results(Connection real, SessionNotes notes) {
+        this.real = real;
+        this.notes = notes;
+    }
+
+    /** Throws the driver's refusal during a stream. For a statement of the guard, that would look like a lost connection. */
+    void requireFreeWire() throws SQLException {
+        if (streaming != null && !streaming.isClosed() && streaming.getFetchSize() == EXCLUSIVE_STREAM) {
+            try (Statement probe = real.createStatement()) {
+                probe.execute("DO 0");
+            }
+        }
+    }
+
+    /** Notes a statement that needs no step after it. */
+    void sentUnwatched(@Nullable Statement running) throws SQLException {
+        streaming = running != null && running.getFetchSize() == EXCLUSIVE_STREAM ? running : null;
+    }
+
+    /**
+     * Sends a statement, and takes the guard's step after it. On MySQL, a query that streams is committed at its last
+     * row. Any other result is read before the commit, as PostgreSQL's driver does in auto-commit anyway.
+     */
+    @Nullable
+    Object sendWatched(
+            FencedTransaction own, @Nullable Statement running, UserStatement statement, boolean isAlone, Call<?> call)
+            throws SQLException {
+        int fetchSize = running == null || running.isClosed() ? 0 : running.getFetchSize();
+        boolean streams = fetchSize != 0
+                && isAlone
+                && !own.isOnPostgres()
+                && statement.weight() == StatementKind.QUERY
+                && statement.boundary() == null;
+        Object result;
+        try {
+            result = own.send(
+                    running,
+                    statement,
+                    running == null || streams || fetchSize == 0 ? call : whole(running, fetchSize, call));
+        } catch (SQLException | RuntimeException e) {
+            after(own, running, statement, e);
+            throw e;
+        }
+        if (streams && (result instanceof ResultSet || Boolean.TRUE.equals(result))) {
+            streaming = running;
+            uncommitted = statement;
+        } else {
+            after(own, running, statement, null);
+        }
+        return result;
+    }
+
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
+    private static Call<?> whole(Statement running, int fetchSize, Call<?> call) {
+        return () -> {
+            running.setFetchSize(0);
+            try {
+                return call.run();
+            } finally {
+                running.setFetchSize(fetchSize);
+            }
+        };
+    }
+
+    /** A refused commit outranks the statement's own error, because the counts of a failed batch would be untrue. */
+    private void after(
+            FencedTransaction own, @Nullable Statement running, UserStatement statement, @Nullable Exception failure)
+            throws SQLException {
+        try {
+            kept = running == null || own.isOnPostgres() || own.hasEvicted() || running.isClosed()
+                    ? null
+                    : Diagnostics.of(real, running);
+        } catch (SQLException e) {
+            kept = null;
+            LOG.debug("Could not read the warnings of a statement; its commit reports a lost connection", e);
+        }
+        if (kept != null && kept.ofStatement() != null) {
+            notes.loseCounts(); // MariaDB's driver hands out each warning only once
+        }
+        try {
+            own.after(statement, failure != null);
+        } catch (SQLException | RuntimeException e) {
+            if (failure == null || failure instanceof BatchUpdateException) {
+                throw e;
+            }
+            FencedTransaction.suppress(failure, e);
+        }
+    }
+
+    /** Returns the diagnostics of the last statement, if the guard's step has replaced them on the server. */
+    @Nullable
+    Diagnostics replaced() {
+        return notes.hasLostCounts() ? kept : null;
+    }
+
+    boolean isStreaming(Statement statement) {
+        return statement == streaming;
+    }
+
+    void closeStream() throws SQLException {
+        if (streaming != null) {
+            streaming.close();
+        }
+    }
+
+    /** Forgets the stream, and takes the step that has waited for its end. */
+    void endStream(@Nullable FencedTransaction open) throws SQLException {
+        Statement running = streaming;
+        UserStatement statement = uncommitted;
+        streaming = null;
+        uncommitted = null;
+        if (statement != null && open != null) {
+            after(open, running, statement, null);
+        }
+    }
+}
