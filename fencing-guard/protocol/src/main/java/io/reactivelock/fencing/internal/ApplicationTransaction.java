@@ -150,6 +150,11 @@ public final class ApplicationTransaction<C> {
                 .doOnSuccess(begun -> lastUse = now());
     }
 
+    /** Lets the driver's own methods end this transaction, so that the driver forgets what it has noted for it. */
+    public void endThroughDriver() {
+        entries.endThroughDriver();
+    }
+
     private Mono<Void> reported(Map<String, FencingToken> due, Mono<Void> advance) {
         Mono<Void> reported = advance;
         for (Map.Entry<String, FencingToken> one : due.entrySet()) {

@@ -36,6 +36,9 @@ public interface Entries {
     /** Runs the application's own begin. It must commit no write that is pending. */
     Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning);
 
+    /** Notes that the driver remembers a setting for the open transaction, which only its own methods for the end forget. */
+    void endThroughDriver();
+
     /**
      * Prepares a statement for a session in auto-commit, and advances the fences that are due. {@link #after} follows.
      *

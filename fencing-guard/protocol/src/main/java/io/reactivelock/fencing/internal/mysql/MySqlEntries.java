@@ -52,7 +52,7 @@ final class MySqlEntries implements Entries {
     /** Whether the application believes that no transaction is open. */
     private volatile boolean isHidden;
 
-    /** Whether the driver has begun the transaction with settings, which only its own commit or rollback undoes. */
+    /** Whether the driver has given the transaction settings, which only its own commit or rollback undoes. */
     private volatile boolean needsDriver;
 
     private volatile boolean hasBegun;
@@ -117,11 +117,16 @@ final class MySqlEntries implements Entries {
             return check().then(ofDriver);
         }
         resumes = link.session().state() == SqlSession.State.AUTO_COMMIT;
-        needsDriver = !beginning.isPlain() || !resumes;
+        needsDriver |= !beginning.isPlain() || !resumes;
         if (!needsDriver) {
             return enter(new TreeMap<>(), "begin");
         }
         return beginning.isReadOnly() ? ofDriver : open(new TreeMap<>()).then(ofDriver);
+    }
+
+    @Override
+    public void endThroughDriver() {
+        needsDriver = true;
     }
 
     /** A driver with several hosts changes its session between statements, unless it knows of the transaction. */

@@ -110,6 +110,11 @@ final class PostgresEntries implements Entries {
     }
 
     @Override
+    public void endThroughDriver() {
+        needsDriver = true;
+    }
+
+    @Override
     public Mono<Void> beforeAlone(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         isBegunByText = true;

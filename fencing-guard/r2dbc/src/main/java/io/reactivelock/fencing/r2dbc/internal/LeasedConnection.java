@@ -24,12 +24,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
@@ -49,19 +45,14 @@ import reactor.util.context.Context;
  * that has been cancelled, and would otherwise commit by itself.
  */
 final class LeasedConnection {
-    private static final Logger LOG = Loggers.getLogger(LeasedConnection.class);
-
-    /** How long a connection must be unused to count as abandoned. */
-    private static final Duration UNUSED = Duration.ofSeconds(5);
-
     private final Connection real;
     private final FencedLeases.Chain<Connection> chain;
     private final SessionNotes notes = new SessionNotes();
     private final TurnQueue turns = new TurnQueue();
     private final AtomicInteger endings = new AtomicInteger();
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
-    private final Disposable.Swap watch = Disposables.swap();
-    private final AtomicBoolean wasUsed = new AtomicBoolean(true);
+    private final Abandonment abandonment = new Abandonment();
+    private volatile boolean isClosed;
 
     // Changed only in a turn
     private volatile ApplicationTransaction<Connection> current;
@@ -87,26 +78,8 @@ final class LeasedConnection {
         this.chain = chain;
         this.current = chain.on(real, notes);
         if (mayBeAbandoned) {
-            watch.update(Flux.interval(UNUSED)
-                    .onBackpressureDrop()
-                    .filter(tick -> isAbandoned())
-                    .next()
-                    .subscribe(abandoned -> reclaim()));
+            abandonment.watch(() -> isWatching || !gate().isIdle(), chain::hasEnded, closing);
         }
-    }
-
-    /**
-     * Spring never closes a connection after a cancel inside REQUIRES_NEW, or a statement in the Context of an ended
-     * transaction, and a lost lease causes both.
-     */
-    private boolean isAbandoned() {
-        boolean isBusy = isWatching || !gate().isIdle();
-        return !wasUsed.getAndSet(isBusy) && !isBusy && chain.hasEnded();
-    }
-
-    private void reclaim() {
-        LOG.warn("Closing a connection that was borrowed under a lock, and is unused after the end of its lease");
-        closing.subscribe();
     }
 
     Connection real() {
@@ -159,6 +132,19 @@ final class LeasedConnection {
                 () -> hasBegun && isInTransaction() ? Mono.empty() : beginNow(null));
     }
 
+    /** A driver keeps the level of the open transaction apart from that of its session. */
+    Flux<Object> setIsolation(Publisher<?> request) {
+        return send(
+                real,
+                request,
+                UserStatement.NONE.then(StatementKind.MODE),
+                () -> Mono.fromRunnable(() -> {
+                    if (isInTransaction()) {
+                        current.endThroughDriver();
+                    }
+                }));
+    }
+
     private Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement, Supplier<Mono<Void>> first) {
         Mono<Flux<Object>> routed = Mono.create(sink -> {
             AtomicBoolean isWithdrawn = new AtomicBoolean();
@@ -190,7 +176,7 @@ final class LeasedConnection {
 
     private <T> Mono<T> unlessEnding(Mono<T> request) {
         return Mono.defer(() -> {
-            wasUsed.set(true);
+            abandonment.noteUse();
             return endings.get() > 0 ? Mono.error(gate().late()) : request;
         });
     }
@@ -334,8 +320,8 @@ final class LeasedConnection {
 
     private Mono<Void> end(Supplier<Mono<Void>> step) {
         return Mono.defer(() -> {
-            wasUsed.set(true);
-            if (watch.isDisposed()) {
+            abandonment.noteUse();
+            if (isClosed) {
                 return Mono.error(gate().late());
             }
             endings.incrementAndGet();
@@ -388,7 +374,7 @@ final class LeasedConnection {
 
     /** r2dbc-mariadb counts its connection as open until the server has closed it. */
     Mono<Boolean> validate(ValidationDepth depth) {
-        return Mono.defer(() -> watch.isDisposed() ? Mono.just(false) : Mono.from(real.validate(depth)));
+        return Mono.defer(() -> isClosed ? Mono.just(false) : Mono.from(real.validate(depth)));
     }
 
     Mono<Void> close() {
@@ -398,7 +384,8 @@ final class LeasedConnection {
     /** Rolls back an open transaction, which a pool would pass on after a cancelled begin. */
     private Mono<Void> closeOnce() {
         endings.incrementAndGet();
-        watch.dispose();
+        isClosed = true;
+        abandonment.stop();
         ReplyTimeouts timeouts = chain.timeouts();
         Mono<Void> cleaned = turns.run(() ->
                 !isBroken && (hasBegun || isInTransaction()) ? current.rollBack(rollbackOfDriver()) : gate().close());

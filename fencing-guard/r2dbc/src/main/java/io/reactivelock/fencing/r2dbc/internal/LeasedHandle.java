@@ -56,6 +56,11 @@ final class LeasedHandle extends Handle {
                 Publisher<?> validated = (Publisher<?>) method.invoke(target, arguments);
                 yield R2dbcHandle.like(validated, connection.createSavepoint(String.valueOf(arguments[0])));
             }
+            case "setTransactionIsolationLevel" -> {
+                Publisher<?> request =
+                        (Publisher<?>) method.invoke(R2dbcHandle.receiver(real, method, connection.gate()), arguments);
+                yield R2dbcHandle.like(request, connection.setIsolation(request));
+            }
             case "close" -> connection.close();
             case "validate" -> connection.validate((ValidationDepth) Objects.requireNonNull(arguments[0], "depth"));
             case "getNotifications", "cancelRequest" -> method.invoke(target, arguments);
@@ -66,7 +71,6 @@ final class LeasedHandle extends Handle {
                         switch (name) {
                             case "createStatement" -> connection.read(UserStatement.NONE, arguments[0]);
                             case "copyIn" -> UserStatement.WRITING;
-                            case "setTransactionIsolationLevel" -> UserStatement.NONE.then(StatementKind.MODE);
                             default -> UserStatement.NONE;
                         });
                 yield R2dbcHandle.fits(lent, method, arguments) ? lent : connection.exposing(value);

@@ -1,0 +1,50 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Closes a connection that its borrower has lost. Spring never closes a connection after a cancel inside REQUIRES_NEW,
+ * or after a statement in the Context of an ended transaction, and a lost lease causes both.
+ */
+final class Abandonment {
+    private static final Logger LOG = Loggers.getLogger(Abandonment.class);
+
+    /** How long a connection must be unused to count as abandoned. */
+    private static final Duration UNUSED = Duration.ofSeconds(5);
+
+    private final Disposable.Swap timer = Disposables.swap();
+    private final AtomicBoolean wasUsed = new AtomicBoolean(true);
+
+    /** Subscribes to the close once the leases have ended, and the connection has not been used for a while. */
+    void watch(BooleanSupplier isBusy, BooleanSupplier haveLeasesEnded, Mono<Void> close) {
+        timer.update(Flux.interval(UNUSED)
+                .onBackpressureDrop()
+                .filter(tick -> isUnused(isBusy.getAsBoolean()) && haveLeasesEnded.getAsBoolean())
+                .next()
+                .subscribe(abandoned -> {
+                    LOG.warn("Closing a connection that was borrowed under a lock, and is unused after the end of its"
+                            + " lease");
+                    close.subscribe();
+                }));
+    }
+
+    private boolean isUnused(boolean isBusy) {
+        return !wasUsed.getAndSet(isBusy) && !isBusy;
+    }
+
+    void noteUse() {
+        wasUsed.set(true);
+    }
+
+    void stop() {
+        timer.dispose();
+    }
+}
