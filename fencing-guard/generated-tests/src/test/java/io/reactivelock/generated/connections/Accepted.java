@@ -34,8 +34,9 @@ enum Accepted {
             "The check before the commit replaces them. The statement's own count and `getWarnings()` remain."),
     AUTO_COMMIT_AFTER_BEGIN(
             Effect.OTHER_MODE,
-            "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN` and during a checked stream. A driver then sends"
-                    + " a `commit()` or `rollback()` that it would skip or refuse.",
+            "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN` and during a checked stream, and a savepoint"
+                    + " begins a transaction. A driver then sends a `commit()`, `rollback()` or `setAutoCommit(true)`"
+                    + " that it would skip or refuse.",
             "DDL or a deadlock would otherwise return the session to auto-commit, where nothing is checked."),
     AUTO_COMMIT_AS_TEXT(
             Effect.OTHER_MODE,
@@ -44,7 +45,8 @@ enum Accepted {
     PENDING_MODE(
             Effect.OTHER_MODE,
             "On MySQL and MariaDB, a checked statement or commit counts as a transaction for `SET TRANSACTION`, even if it"
-                    + " fails or touches no table.",
+                    + " fails or touches no table. The mode of a transaction ends with it, also where the server would"
+                    + " keep it after `setAutoCommit(true)`.",
             "Its check needs a transaction, which uses up an earlier setting, and rejects a later one until it ends.");
 
     /** The way in which the contract lets a call differ. */

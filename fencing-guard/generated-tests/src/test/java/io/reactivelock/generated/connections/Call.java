@@ -23,8 +23,10 @@ record Call<S>(Topic topic, String name, Set<Trait> traits, Accepted accepted, A
         AUTOMATIC,
         /** The call is the usual start of a transaction. */
         BEGINS,
-        /** The call begins a transaction or a stream, and leaves the session's mode of auto-commit as it is. */
+        /** The call begins a transaction, a savepoint or a stream, and leaves the session's mode of auto-commit as it is. */
         OPENS,
+        /** The call sets the access mode of the session. */
+        SESSION_MODE,
         /** The call is the usual end of a transaction. */
         COMMITS
     }

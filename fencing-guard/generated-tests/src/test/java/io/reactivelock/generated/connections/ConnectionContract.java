@@ -118,7 +118,7 @@ abstract class ConnectionContract<S extends Side> {
             try (survey) {
                 work.accept(survey, vocabulary);
             } finally {
-                System.out.println(pair + ", wrapping " + wrapping + ": " + survey);
+                System.out.println(survey);
             }
             return survey;
         }

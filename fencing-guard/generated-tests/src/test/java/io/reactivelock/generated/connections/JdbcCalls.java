@@ -90,12 +90,20 @@ final class JdbcCalls {
 
     private void addTransactions() {
         add(TRANSACTIONS, "setAutoCommit(false)", s -> s.connection.setAutoCommit(false), Trait.MANUAL, Trait.BEGINS);
-        add(TRANSACTIONS, "setAutoCommit(true)", s -> s.connection.setAutoCommit(true), Trait.AUTOMATIC, Trait.COMMITS);
+        addEnd(
+                TRANSACTIONS,
+                "setAutoCommit(true)",
+                s -> s.connection.setAutoCommit(true),
+                Trait.AUTOMATIC,
+                Trait.COMMITS);
         addEnd(TRANSACTIONS, "commit()", s -> s.connection.commit(), Trait.COMMITS);
         addEnd(TRANSACTIONS, "rollback()", s -> s.connection.rollback());
-        add(TRANSACTIONS, "getAutoCommit()", s -> s.see(s.connection.getAutoCommit()));
-        add(SAVEPOINTS, "setSavepoint()", s -> s.savepoint = s.connection.setSavepoint());
-        add(SAVEPOINTS, "setSavepoint(name)", s -> s.savepoint = s.connection.setSavepoint("written"));
+        add(TRANSACTIONS, "getAutoCommit()", s -> {
+            // HikariCP answers for a connection that it has evicted only if somebody has changed the mode before
+            s.see(s.connection.isClosed() ? "closed" : s.connection.getAutoCommit());
+        });
+        add(SAVEPOINTS, "setSavepoint()", s -> s.savepoint = s.connection.setSavepoint(), Trait.OPENS);
+        add(SAVEPOINTS, "setSavepoint(name)", s -> s.savepoint = s.connection.setSavepoint("written"), Trait.OPENS);
         add(SAVEPOINTS, "rollback(savepoint)", s -> {
             if (s.savepoint != null) {
                 s.connection.rollback(s.savepoint);
@@ -132,6 +140,8 @@ final class JdbcCalls {
         });
         add(STATEMENTS, "executeUpdate without its parameters", s -> {
             try (PreparedStatement insert = s.connection.prepareStatement(s.sql(INSERT))) {
+                // MariaDB's driver would fail in another way if it has not prepared this text before
+                s.see(insert.getParameterMetaData().getParameterCount());
                 s.see(insert.executeUpdate());
             }
         });
@@ -218,8 +228,11 @@ final class JdbcCalls {
     }
 
     private void addSettings() {
-        add(MODES, "setReadOnly(true)", s -> s.connection.setReadOnly(true));
-        add(MODES, "setReadOnly(false)", s -> s.connection.setReadOnly(false));
+        for (boolean value : List.of(true, false)) {
+            Call<JdbcSide> call = Call.of(
+                    MODES, "setReadOnly(" + value + ")", s -> s.connection.setReadOnly(value), Trait.SESSION_MODE);
+            calls.add(driver == JdbcDriver.PGJDBC ? call : call.meeting(Accepted.PENDING_MODE));
+        }
         add(MODES, "isReadOnly()", s -> s.see(s.connection.isReadOnly()));
         add(MODES, "getNetworkTimeout()", s -> s.see(s.connection.getNetworkTimeout()));
         addIsolation("READ_COMMITTED", Connection.TRANSACTION_READ_COMMITTED);

@@ -53,9 +53,14 @@ final class Judge<S extends Side> {
             case AUTO_COMMIT_AS_TEXT ->
                 followsBegin || ofSameSide(index, 0, size()).anyMatch(call -> call.topic() == Topic.TRANSACTIONS);
             case PENDING_MODE ->
-                ofSameSide(index, index + 1 == finding.steps() ? 0 : index + 1, finding.steps() - 1)
-                        .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
-            default -> followsBegin;
+                call(index).has(Trait.OPENS) || call(index).has(Trait.SESSION_MODE)
+                        // the server keeps the mode of a transaction that this switch has committed
+                        ? ofSameSide(index, index + 1, Math.min(finding.steps(), size()))
+                                .anyMatch(call -> call.has(Trait.AUTOMATIC))
+                        : ofSameSide(index, index + 1 == finding.steps() ? 0 : index + 1, finding.steps() - 1)
+                                .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
+            // a driver that sends this switch fails at once if a stream is open
+            default -> followsBegin && (!call(index).has(Trait.AUTOMATIC) || index + 1 == finding.steps());
         };
     }
 

@@ -16,12 +16,18 @@ import java.util.stream.Stream;
  * @param failure the error, or null
  */
 record Outcome(List<String> values, List<String> warnings, Throwable failure) {
+    /** Connector/J refuses a call during a stream with this SQLSTATE. The type depends on what it has tried to send. */
+    private static final String MISUSE = "S1000";
+
     /** Returns the parts of an error that programs act on. A message can name the session, so it is left out. */
     String error() {
         if (failure == null) {
             return "no error";
         }
         String type = failure.getClass().getSimpleName();
+        if (failure instanceof SQLException sql && MISUSE.equals(sql.getSQLState())) {
+            return MISUSE;
+        }
         if (failure instanceof SQLException sql) {
             String counts = sql instanceof BatchUpdateException batch ? Arrays.toString(batch.getUpdateCounts()) : "";
             return type + counts + " " + sql.getSQLState() + "/" + sql.getErrorCode();

@@ -141,13 +141,14 @@ final class R2dbcCalls {
 
     private void addBegin(Topic topic, Option<?> option, Object value, Trait... traits) {
         String name = value instanceof IsolationLevel level ? level.asSql() : option.name() + " " + value;
-        addMethod(
+        Call<R2dbcSide> begin = Call.of(
                 topic,
                 "beginTransaction(" + name + ")",
-                c -> c.beginTransaction(new Definition(option, value)),
+                side -> side.call(c -> c.beginTransaction(new Definition(option, value))),
                 Stream.concat(Stream.of(traits), Stream.of(Trait.OPENS))
                         .distinct()
                         .toArray(Trait[]::new));
+        calls.add(isPostgres ? begin : begin.meeting(Accepted.PENDING_MODE));
     }
 
     private void addStatements() {

@@ -86,7 +86,13 @@ final class R2dbcClient implements Client<R2dbcSide> {
         if (wasAutoCommit && !used.contains(unwrap(connection))) {
             return Mono.just(new Returned(false, false, ""));
         }
-        Mono<Void> end = wasAutoCommit ? Mono.empty() : execute(connection, List.of(commits ? "COMMIT" : "ROLLBACK"));
+        // only the driver's own method makes it forget the isolation level of the transaction
+        Mono<Void> ofDriver = commits ? Mono.empty() : Mono.defer(() -> Mono.from(connection.rollbackTransaction()));
+        Mono<Void> end = wasAutoCommit
+                ? Mono.empty()
+                : ofDriver.then(Mono.defer(() -> connection.isAutoCommit()
+                        ? Mono.empty()
+                        : execute(connection, List.of(commits ? "COMMIT" : "ROLLBACK"))));
         return end.then(Mono.defer(() -> {
             boolean isManual = !connection.isAutoCommit();
             return ofSession(connection)
@@ -103,9 +109,8 @@ final class R2dbcClient implements Client<R2dbcSide> {
     private Mono<Void> restore(Connection connection) {
         return Flux.concat(
                         Mono.defer(() -> Mono.from(connection.setAutoCommit(true))),
-                        Mono.defer(() -> isolation.equals(connection.getTransactionIsolationLevel())
-                                ? Mono.empty()
-                                : Mono.from(connection.setTransactionIsolationLevel(isolation))),
+                        // r2dbc-mysql can remember a level for its session that it does not report yet
+                        Mono.defer(() -> Mono.from(connection.setTransactionIsolationLevel(isolation))),
                         execute(connection, tables.restoring()))
                 .then(ofSession(connection))
                 .flatMap(left -> left.equals(newSession)

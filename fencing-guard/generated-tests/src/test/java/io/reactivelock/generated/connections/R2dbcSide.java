@@ -176,6 +176,11 @@ final class R2dbcSide extends Side {
     }
 
     @Override
+    void leaveOut() {
+        take(Integer.MAX_VALUE);
+    }
+
+    @Override
     boolean isAutoCommit() {
         settle();
         return connection.isAutoCommit();

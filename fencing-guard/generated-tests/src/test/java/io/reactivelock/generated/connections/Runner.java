@@ -140,7 +140,13 @@ final class Runner<S extends Side> implements AutoCloseable {
             for (int index = 0; index < sequence.steps().size(); index++) {
                 Step<S> step = sequence.steps().get(index);
                 boolean isStale = turnsStale && index >= sequence.takeover();
-                run.outcomes.add(isLeftOut.test(index) ? null : call(sides.get(step.side()), step.call(), isStale));
+                S side = sides.get(step.side());
+                if (isLeftOut.test(index)) {
+                    side.leaveOut();
+                    run.outcomes.add(null);
+                } else {
+                    run.outcomes.add(call(side, step.call(), isStale));
+                }
                 if (turnsStale && index + 1 == sequence.takeover()) {
                     leases.supersede(lease);
                     run.frozen = tables.contents();

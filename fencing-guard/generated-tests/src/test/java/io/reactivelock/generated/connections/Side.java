@@ -47,6 +47,9 @@ abstract class Side {
         return new Outcome(List.copyOf(record.values), List.copyOf(record.warnings), failure);
     }
 
+    /** Stands in for a call that the guard has refused, and has the effects that it has before it reaches the guard. */
+    void leaveOut() {}
+
     abstract boolean isAutoCommit() throws Exception;
 
     /** Closes the cursor, and sends a ROLLBACK as text. */

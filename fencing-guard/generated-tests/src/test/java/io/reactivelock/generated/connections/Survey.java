@@ -16,6 +16,7 @@ final class Survey<S extends Side> implements AutoCloseable {
     /** One symptom can have several causes. */
     private static final int SHRUNK = Integer.getInteger("reactivelock.examples", 2);
 
+    private final String name;
     private final Vocabulary<S> vocabulary;
     private final Runner<S> runner;
     private final Map<String, Kind> kinds = new TreeMap<>();
@@ -25,6 +26,7 @@ final class Survey<S extends Side> implements AutoCloseable {
     private int failed;
 
     Survey(Tables tables, Vocabulary<S> vocabulary, Wrapping wrapping) {
+        this.name = tables.pair() + ", wrapping " + wrapping;
         this.vocabulary = vocabulary;
         this.runner = new Runner<>(tables, wrapping);
     }
@@ -59,7 +61,10 @@ final class Survey<S extends Side> implements AutoCloseable {
         if (kind.count++ < SHRUNK) {
             // each try of a breakdown could use up the whole patience
             boolean isSlow = finding.kind().startsWith(Judge.BREAKDOWN);
-            kind.examples.putIfAbsent(isSlow ? finding : shrink(sequence, finding), origin);
+            Finding example = isSlow ? finding : shrink(sequence, finding);
+            kind.examples.putIfAbsent(example, origin);
+            // a long run takes an hour, so its findings do not wait for the report
+            System.out.println(name + ", " + origin + ", " + example.title() + ", " + example.story());
         }
     }
 
@@ -95,8 +100,8 @@ final class Survey<S extends Side> implements AutoCloseable {
 
     @Override
     public String toString() {
-        StringBuilder report = new StringBuilder("%d of %d sequences fail %s; accepted differences: %s"
-                .formatted(failed, sequences, breaches, accepted));
+        StringBuilder report = new StringBuilder("%s: %d of %d sequences fail %s; accepted differences: %s"
+                .formatted(name, failed, sequences, breaches, accepted));
         kinds.forEach((title, kind) -> {
             report.append("\n  ").append(kind.count).append(" x ").append(title);
             kind.examples.entrySet().stream()
