@@ -165,6 +165,36 @@
     <surefire.forks>1</surefire.forks>
     <!-- the sources that annotation processors write, which Error Prone leaves alone -->
     <error-prone.excluded>.*/generated-(test-)?sources/.*</error-prone.excluded>
+    <!-- Checks for libraries that no main code uses: Android, AutoValue, Flogger, Guava, Joda, Mockito, Truth, and
+         Error Prone's own API and annotations. Each would still cost time at every call in the sources. -->
+    <error-prone.needless>
+      -Xep:ASTHelpersSuggestions:OFF -Xep:AndroidInjectionBeforeSuper:OFF -Xep:AsyncCallableReturnsNull:OFF
+      -Xep:AsyncFunctionReturnsNull:OFF -Xep:AutoValueBoxedValues:OFF -Xep:AutoValueBuilderDefaultsInConstructor:OFF
+      -Xep:AutoValueConstructorOrderChecker:OFF -Xep:AutoValueFinalMethods:OFF -Xep:AutoValueImmutableFields:OFF
+      -Xep:AutoValueSubclassLeaked:OFF -Xep:BundleDeserializationCast:OFF -Xep:CacheLoaderNull:OFF
+      -Xep:ChainedAssertionLosesContext:OFF -Xep:CheckNotNullMultipleTimes:OFF -Xep:CompileTimeConstant:OFF
+      -Xep:DirectInvocationOnMock:OFF -Xep:DoNotMock:OFF -Xep:DoNotMockAutoValue:OFF
+      -Xep:ExpensiveLenientFormatString:OFF -Xep:FloatingPointAssertionWithinEpsilon:OFF
+      -Xep:FloggerArgumentToString:OFF -Xep:FloggerFormatString:OFF -Xep:FloggerLogString:OFF -Xep:FloggerLogVarargs:OFF
+      -Xep:FloggerPerWithoutRateLimit:OFF -Xep:FloggerSplitLogStatement:OFF -Xep:FloggerStringConcatenation:OFF
+      -Xep:ForOverride:OFF -Xep:FormatStringAnnotation:OFF -Xep:FragmentInjection:OFF -Xep:FragmentNotInstantiable:OFF
+      -Xep:FutureTransformAsync:OFF -Xep:FuturesGetCheckedIllegalExceptionType:OFF
+      -Xep:FuzzyEqualsShouldNotBeUsedInEqualsMethod:OFF -Xep:Immutable:OFF -Xep:IncompatibleArgumentType:OFF
+      -Xep:InlineMeInliner:OFF -Xep:IsLoggableTagLength:OFF -Xep:JodaConstructors:OFF -Xep:JodaDateTimeConstants:OFF
+      -Xep:JodaDurationWithMillis:OFF -Xep:JodaInstantWithMillis:OFF -Xep:JodaNewPeriod:OFF -Xep:JodaPlusMinusLong:OFF
+      -Xep:JodaTimeConverterManager:OFF -Xep:JodaToSelf:OFF -Xep:JodaWithDurationAddedLong:OFF
+      -Xep:LenientFormatStringValidation:OFF -Xep:MemoizeConstantVisitorStateLookups:OFF -Xep:MisformattedTestData:OFF
+      -Xep:MislabeledAndroidString:OFF -Xep:MissingTestCall:OFF -Xep:MockIllegalThrows:OFF
+      -Xep:MockNotUsedInProduction:OFF -Xep:MockitoUsage:OFF -Xep:MultimapKeys:OFF -Xep:MustBeClosedChecker:OFF
+      -Xep:ParcelableCreator:OFF -Xep:PreconditionsCheckNotNullRepeated:OFF -Xep:PreconditionsInvalidPlaceholder:OFF
+      -Xep:PreferInstanceofOverGetKind:OFF -Xep:PrivateSecurityContractProtoAccess:OFF
+      -Xep:ProtoTruthMixedDescriptors:OFF -Xep:RectIntersectReturnValueIgnored:OFF -Xep:RestrictedApi:OFF
+      -Xep:RobolectricShadowDirectlyOn:OFF -Xep:ShouldHaveEvenArgs:OFF -Xep:StaticMockMember:OFF
+      -Xep:ThrowIfUncheckedKnownChecked:OFF -Xep:ThrowIfUncheckedKnownUnchecked:OFF -Xep:TreeToString:OFF
+      -Xep:TruthAssertExpected:OFF -Xep:TruthConstantAsserts:OFF -Xep:TruthGetOrDefault:OFF
+      -Xep:TruthIncompatibleType:OFF -Xep:TypeEquals:OFF -Xep:UnnecessaryCopy:OFF
+      -Xep:UnnecessaryMethodInvocationMatcher:OFF -Xep:WakelockReleasedDangerously:OFF
+    </error-prone.needless>
     <!-- published modules need Javadoc on their whole API; other modules override this -->
     <doclint.groups>all/protected</doclint.groups>
     <!-- BlockHound redefines JDK methods, which JDK 13 and newer allow only with a deprecated flag. Each test JVM would
@@ -701,11 +731,11 @@
           <version>3.11.0</version>
           <configuration>
             <java>
+              <!-- also removes unused imports -->
               <palantirJavaFormat>
                 <version>${palantir-java-format.version}</version>
                 <formatJavadoc>false</formatJavadoc>
               </palantirJavaFormat>
-              <removeUnusedImports/>
               <importOrder/>
             </java>
           </configuration>
@@ -922,7 +952,7 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepExcludedPaths:${error-prone.excluded}</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepExcludedPaths:${error-prone.excluded} ${error-prone.needless}</arg>
                   </compilerArgs>
                   <annotationProcessorPaths combine.children="append">
                     <path>
@@ -948,6 +978,31 @@
                     <arg>-Xdoclint:-missing</arg>
                     <arg>-XepDisableWarningsInGeneratedCode</arg>
                     <arg>-XepExcludedPaths:${error-prone.excluded}</arg>
+                    <!-- the slowest checks of error-prone.needless; this compiler needs an argument for each -->
+                    <arg>-Xep:ASTHelpersSuggestions:OFF</arg>
+                    <arg>-Xep:AutoValueConstructorOrderChecker:OFF</arg>
+                    <arg>-Xep:AutoValueSubclassLeaked:OFF</arg>
+                    <arg>-Xep:ChainedAssertionLosesContext:OFF</arg>
+                    <arg>-Xep:CompileTimeConstant:OFF</arg>
+                    <arg>-Xep:FloatingPointAssertionWithinEpsilon:OFF</arg>
+                    <arg>-Xep:FloggerArgumentToString:OFF</arg>
+                    <arg>-Xep:ForOverride:OFF</arg>
+                    <arg>-Xep:FutureTransformAsync:OFF</arg>
+                    <arg>-Xep:Immutable:OFF</arg>
+                    <arg>-Xep:IncompatibleArgumentType:OFF</arg>
+                    <arg>-Xep:InlineMeInliner:OFF</arg>
+                    <arg>-Xep:JodaDateTimeConstants:OFF</arg>
+                    <arg>-Xep:JodaPlusMinusLong:OFF</arg>
+                    <arg>-Xep:JodaToSelf:OFF</arg>
+                    <arg>-Xep:MisformattedTestData:OFF</arg>
+                    <arg>-Xep:MissingTestCall:OFF</arg>
+                    <arg>-Xep:MustBeClosedChecker:OFF</arg>
+                    <arg>-Xep:PrivateSecurityContractProtoAccess:OFF</arg>
+                    <arg>-Xep:RestrictedApi:OFF</arg>
+                    <arg>-Xep:TreeToString:OFF</arg>
+                    <arg>-Xep:TruthAssertExpected:OFF</arg>
+                    <arg>-Xep:TruthIncompatibleType:OFF</arg>
+                    <arg>-Xep:UnnecessaryCopy:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

@@ -13,7 +13,6 @@
 
   <properties>
     <module.name>io.reactivelock.core</module.name>
-    <surefire.forks>2</surefire.forks>
   </properties>
 
   <dependencies>

@@ -13,7 +13,6 @@
 
   <properties>
     <module.name>io.reactivelock.recipes</module.name>
-    <surefire.forks>2</surefire.forks>
   </properties>
 
   <dependencies>

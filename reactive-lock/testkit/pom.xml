@@ -15,7 +15,6 @@
     <module.name>io.reactivelock.testkit</module.name>
     <!-- contract tests are described by @DisplayName instead of Javadoc -->
     <doclint.groups>all/protected,-missing</doclint.groups>
-    <surefire.forks>2</surefire.forks>
   </properties>
 
   <dependencies>

@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.pgguard</module.name>
+    <surefire.forks>2</surefire.forks>
   </properties>
 
   <dependencies>

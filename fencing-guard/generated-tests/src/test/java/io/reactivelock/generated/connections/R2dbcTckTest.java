@@ -34,7 +34,7 @@ class R2dbcTckTest {
     }
 
     @Nested
-    @Tag("full")
+    @Tag("nightly")
     class OnMySql extends R2dbcTck {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);

@@ -32,8 +32,7 @@ import javax.tools.ToolProvider;
 final class JavaSnippets {
     private static final JavaCompiler JAVAC = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
     private static final Pattern IMPORT = Pattern.compile("(?m)^import [^;]+;$");
-    private static final List<String> OPTIONS =
-            List.of("--release", "17", "-proc:none", "-implicit:none", "--should-stop=ifError=FLOW");
+    private static final List<String> OPTIONS = List.of("-proc:none", "-implicit:none", "--should-stop=ifError=FLOW");
 
     /** The forms in the order of their trial. Each prefix takes one line. */
     private enum Shape {
@@ -101,14 +100,15 @@ final class JavaSnippets {
 
     private static List<String> parse(StandardJavaFileManager files, Source source) throws IOException {
         DiagnosticCollector<JavaFileObject> said = new DiagnosticCollector<>();
-        task(files, said, List.of(source)).parse();
+        // --release would open the JDK's old signatures for each snippet, which the parser does not need
+        task(files, said, List.of(source), "-source", "17", "-Xlint:-options").parse();
         return problems(said);
     }
 
     private static List<String> analyze(StandardJavaFileManager files, Iterable<Source> sources, String lint)
             throws IOException {
         DiagnosticCollector<JavaFileObject> said = new DiagnosticCollector<>();
-        task(files, said, sources, lint).analyze();
+        task(files, said, sources, "--release", "17", lint).analyze();
         return problems(said);
     }
 

@@ -14,7 +14,6 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -146,7 +145,6 @@ class ShopHttpTest {
     @Test
     @DisplayName("503 with Retry-After while another client holds the lock, and the actuator reports locks, health and"
             + " meters")
-    @Tag("long")
     void answers503WhileTheLockIsBusy() {
         product("busy", 1);
         LockClient other =
