@@ -680,6 +680,7 @@ END
 -- purpose is one of these:
 --   check      a commit follows; a read-only transaction passes with any token
 --   commit     the same, and this procedure commits and leaves
+--   restart    the same, and an empty transaction follows, for a driver that must send a commit of its own
 --   statement  a statement follows that can commit, perhaps several times
 --   write      a write follows, and a table has the triggers of an earlier release, which look for a check in the row
 -- The last two can last long, so they prefer the lock of the row, which includes no gap.
@@ -750,9 +751,12 @@ BEGIN
     IF p_purpose = 'statement' THEN
         -- ends with the transaction, and so tells the client whether the statement has committed
         SAVEPOINT fencing_guard_statement;
-    ELSEIF p_purpose = 'commit' THEN
+    ELSEIF p_purpose IN ('commit', 'restart') THEN
         COMMIT AND NO CHAIN NO RELEASE;
         CALL fencing_guard_leave();
+        IF p_purpose = 'restart' THEN
+            START TRANSACTION;
+        END IF;
         SELECT 'committed' AS outcome;
     END IF;
 END

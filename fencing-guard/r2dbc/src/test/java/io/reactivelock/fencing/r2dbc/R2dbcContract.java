@@ -3,6 +3,7 @@ package io.reactivelock.fencing.r2dbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
@@ -41,7 +42,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
     }
 
     /** Compares an application's write under a lease with a transaction that has no lease. */
-    final void assertLeasedRoundTrips(boolean isEnforced) {
+    final void assertLeasedRoundTrips(boolean isEnforced, int moreForAnIsolationLevel) {
         D own = empty();
         own.execute("CREATE TABLE leased (name varchar(80))");
         TcpProxy proxy = proxy();
@@ -54,9 +55,13 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         await(distant.advance(resource, lease.token()));
         Function<Connection, Mono<Void>> insert =
                 connection -> Database.run(connection, "INSERT INTO leased VALUES ('" + resource + "')");
-        Function<Connection, Mono<Void>> transaction = connection -> Mono.from(connection.beginTransaction())
-                .then(Mono.defer(() -> insert.apply(connection)))
+        Function<Connection, Mono<Void>> rest = connection -> Mono.defer(() -> insert.apply(connection))
                 .then(Mono.defer(() -> Mono.from(connection.commitTransaction())));
+        Function<Connection, Mono<Void>> transaction =
+                connection -> Mono.from(connection.beginTransaction()).then(rest.apply(connection));
+        Function<Connection, Mono<Void>> isolated = connection -> Mono.from(
+                        connection.beginTransaction(IsolationLevel.REPEATABLE_READ))
+                .then(rest.apply(connection));
 
         RoundTrips trips = new RoundTrips(proxy);
         try {
@@ -73,6 +78,15 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
                         .contextWrite(Context.of(Lease.class, lease));
                 assertThat(trips.fewest(limit, () -> call)).isBetween(3, limit);
             }
+            Function<Connection, Mono<Void>> bare = connection -> Mono.from(
+                            connection.beginTransaction(IsolationLevel.REPEATABLE_READ))
+                    .then(Mono.defer(() -> Database.run(connection, "SELECT count(*) FROM leased")))
+                    .then(Mono.defer(() -> Mono.from(connection.commitTransaction())));
+            int ofDriver = trips.fewest(3, () -> Mono.usingWhen(distant.pool().create(), bare, Connection::close));
+            Mono<Void> call = Mono.usingWhen(checked.create(distant.pool().create()), isolated, Connection::close)
+                    .contextWrite(Context.of(Lease.class, lease));
+            int most = ofDriver + moreForAnIsolationLevel;
+            assertThat(trips.fewest(most, () -> call)).isBetween(3, most);
         } finally {
             await(locks.close());
         }
@@ -264,7 +278,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         @ParameterizedTest
         @ValueSource(booleans = {false, true})
         void leasedTransactionTakesNoFurtherRoundTrip(boolean isEnforced) { // E23
-            assertLeasedRoundTrips(isEnforced);
+            assertLeasedRoundTrips(isEnforced, 0);
         }
 
         @Override
@@ -328,7 +342,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
 
         @Test
         void leasedTransactionTakesNoFurtherRoundTrip() { // E23
-            assertLeasedRoundTrips(false);
+            assertLeasedRoundTrips(false, 2);
         }
 
         @Override

@@ -278,19 +278,15 @@ final class MySqlEntries implements Entries {
         Mono<?> isStillChecked = hasOwnCheck
                 ? link.send("RELEASE " + OWN_CHECK).onErrorMap(errors::isMissingSavepoint, this::ended)
                 : Mono.empty();
-        if (needsDriver && hasEntered) {
-            return isStillChecked.then(Mono.defer(this::check)).then(ofDriver).then(Mono.defer(this::leaveAfterCommit));
-        }
+        // A driver skips its own commit unless a transaction is open, so it gets an empty one.
+        String purpose = needsDriver && hasEntered ? "restart" : "commit";
+        // A failure of that step does not undo the commit.
+        Mono<Void> after = needsDriver ? ofDriver.doOnError(e -> link.markUnusable()) : Mono.empty();
         return isStillChecked
-                .then(Mono.defer(() -> link.withRow(hold("commit"))))
+                .then(Mono.defer(() -> link.withRow(hold(purpose))))
                 .onErrorMap(this::ofCommit)
-                .then(needsDriver ? ofDriver : Mono.empty())
+                .then(after.onErrorComplete())
                 .doOnSuccess(committed -> forget());
-    }
-
-    /** A failure does not undo the commit. */
-    private Mono<Void> leaveAfterCommit() {
-        return leave().doOnError(e -> link.markUnusable()).onErrorComplete();
     }
 
     /** A driver skips its own rollback if the last reply has reported no transaction, so the procedure rolls back. */

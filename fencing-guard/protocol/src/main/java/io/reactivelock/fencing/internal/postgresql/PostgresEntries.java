@@ -223,14 +223,18 @@ final class PostgresEntries implements Entries {
         return link.sendPatiently(entry()).onErrorMap(this::ofCheck).then();
     }
 
-    /** The driver's commit then finds no transaction or an empty one, or ends an aborted one in its usual way. */
+    /**
+     * The driver's commit then finds no transaction or an empty one, or ends an aborted one in its usual way. If the
+     * driver has to send it, it leaves in the same round trip. That is safe after an entry, which is the check.
+     */
     @Override
     public Mono<Void> commit(Mono<Void> ofDriver) {
-        String end = needsDriver ? "COMMIT; BEGIN" : "COMMIT";
-        return PostgresDialect.confirmed(what, link.sendPatiently(entry() + "; " + end))
+        boolean sendsTwo = needsDriver && link.session().state() == SqlSession.State.OPEN;
+        String end = sendsTwo ? "COMMIT; BEGIN" : "COMMIT";
+        Mono<Reply> own = PostgresDialect.confirmed(what, link.sendPatiently(entry() + "; " + end))
                 .onErrorResume(this::isAborted, aborted -> isHidden ? link.send("ROLLBACK") : Mono.empty())
-                .onErrorMap(this::ofCheck)
-                .then(ofDriver)
+                .onErrorMap(this::ofCheck);
+        return (sendsTwo && hasEntered ? Link.pipeline(own, ofDriver) : own.then(ofDriver))
                 .then(Mono.defer(this::leave));
     }
 
