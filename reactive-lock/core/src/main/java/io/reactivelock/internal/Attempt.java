@@ -4,7 +4,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.Permits;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
@@ -68,11 +67,6 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
         Permits permits = request.permits().orElse(Permits.LOCK);
         return new AcquireCommand(
                 request.name(), seat.holder, request.leaseTime(), request.tokenAbove(), tokens, permits);
-    }
-
-    @Nullable
-    ServerTimeSample sample(@Nullable Duration serverTime) {
-        return serverTime == null ? null : new ServerTimeSample(request, sent, serverTime);
     }
 
     @Override

@@ -69,7 +69,7 @@ final class BackendSignals {
 
     private void onWait(WaitSignal signal) {
         if (signal instanceof WaitSignal.HandOff handOff) {
-            route(seats, handOff.holder(), lock -> lock.onHandOff(handOff));
+            route(seats, handOff.holder(), lock -> lock.onHandOff(handOff.holder()));
         } else if (signal instanceof WaitSignal.Turn turn) {
             route(seats, turn.holder(), lock -> lock.onTurn(turn.holder()));
         } else if (signal instanceof WaitSignal.Contended contended) {

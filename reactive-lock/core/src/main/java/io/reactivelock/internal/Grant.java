@@ -63,7 +63,7 @@ final class Grant {
         countsFrom = since;
         requestedAbove = request.tokenAbove();
         contended = reply.contended();
-        // A grant for less than the lease time, such as a hand-off's claim, is renewed at once. (F3)
+        // A grant for less than the lease time is renewed at once.
         retrying = validUntil - since < LeaseTerms.validityNanos(request);
         retryAt = since;
     }

@@ -11,7 +11,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.RenewalResult;
-import io.reactivelock.spi.WaitSignal;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
@@ -204,7 +203,7 @@ final class NamedLock extends TimerEntry {
             if (!grant.isValid(attempt.request, step)) {
                 failAttempt(attempt, BackendErrors.lateGrant(terms.name()), step);
             } else if (attempt.seat.onGranted(attempt, step)) {
-                accept(grant, GrantPath.ATTEMPT, step);
+                accept(grant, attempt.seat.grantPath(), step);
             }
         });
     }
@@ -241,11 +240,10 @@ final class NamedLock extends TimerEntry {
         });
     }
 
-    void onHandOff(WaitSignal.HandOff signal) {
+    void onHandOff(Holder holder) {
         step(step -> {
-            Grant grant = seat != null && seat.holder.equals(signal.holder()) ? seat.onHandOff(signal, step) : null;
-            if (grant != null) {
-                accept(grant, GrantPath.HAND_OFF, step);
+            if (seat != null && seat.holder.equals(holder)) {
+                seat.onHandOff();
             }
         });
     }

@@ -3,11 +3,11 @@ package io.reactivelock.internal;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockException;
+import io.reactivelock.LockObserver.GrantPath;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitQueue;
-import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  * granted         | the lock accepts the grant   | -                        | return the grant
  * held by another | park                         | -                        | leave the backend's queue
  * error, no reply | park                         | -                        | return a possible grant (A4)
- * turn            | ask again after the reply    | ask                      | -
- * hand-off        | ask again after the reply    | grant if dated, else ask | -
+ * turn, hand-off  | ask again after the reply    | ask                      | -
  * timer           | -                            | ask                      | -
  * leave           | await the reply (A3)         | compensate               | -
  * </pre>
@@ -42,6 +41,8 @@ final class Seat {
     /** Whether to ask without a delay: the seat is new, or a signal arrived after the last attempt was sent. */
     private boolean woken = true;
 
+    /** Whether the backend has signalled a hand-off that no later attempt has found to be over. */
+    private boolean isHandedOff;
     /** Whether the backend may have a queue entry or a grant for this holder. */
     private boolean needsCompensation;
 
@@ -51,7 +52,6 @@ final class Seat {
     private @Nullable LockBackendException failure;
     private boolean foundHeld;
     private @Nullable Duration heldFor;
-    private @Nullable ServerTimeSample serverTime;
 
     Seat(BackendSession session, LockRequest terms, Holder holder, @Nullable WaitQueue queue) {
         this.session = session;
@@ -79,11 +79,17 @@ final class Seat {
         woken = true;
     }
 
-    /** Returns the pushed grant, or null if an attempt must confirm it first. (F9) */
-    @Nullable
-    Grant onHandOff(WaitSignal.HandOff signal, Step step) {
+    /**
+     * A hand-off lasts only for the claim time, which a short stall would use up. No work starts on it: the next attempt
+     * extends it to the lease time. (F3, F9)
+     */
+    void onHandOff() {
         woken = true;
-        return pending == null && serverTime != null ? serverTime.date(signal, step) : null;
+        isHandedOff = true;
+    }
+
+    GrantPath grantPath() {
+        return isHandedOff ? GrantPath.HAND_OFF : GrantPath.ATTEMPT;
     }
 
     /** Returns whether the lock still wants this reply, as {@link #onBusy} and {@link #onFailure} do. */
@@ -97,8 +103,9 @@ final class Seat {
         }
         failure = null;
         foundHeld = true;
+        isHandedOff &= woken;
         if (reply instanceof AttemptResult.Queued queued) {
-            parkInQueue(attempt, queued, step);
+            parkInQueue(queued, step);
         } else if (reply instanceof AttemptResult.Busy busy) {
             parkAndPoll(busy, step);
         }
@@ -106,15 +113,13 @@ final class Seat {
     }
 
     /** Parks until a signal arrives, but not forever, because signals can be lost. (F1, F2) */
-    private void parkInQueue(Attempt attempt, AttemptResult.Queued reply, Step step) {
+    private void parkInQueue(AttemptResult.Queued reply, Step step) {
         heldFor = reply.remaining();
-        serverTime = attempt.sample(reply.serverTime());
         parkedUntil = step.now + BackOff.together(step.now, backOff().queued(reply.checkAfter(), heldFor));
     }
 
     private void parkAndPoll(AttemptResult.Busy reply, Step step) {
         heldFor = reply.remaining();
-        serverTime = null;
         long delay = queue != null
                 ? backOff().queued(session.runtime.options.maxBackOff(), heldFor)
                 : backOff().polling(retries++, heldFor);
@@ -126,7 +131,6 @@ final class Seat {
             return false;
         }
         failure = error;
-        serverTime = null;
         parkedUntil = step.now + backOff().polling(retries++);
         return true;
     }

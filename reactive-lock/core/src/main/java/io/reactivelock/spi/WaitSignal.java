@@ -10,7 +10,8 @@ import java.util.Objects;
  */
 public sealed interface WaitSignal {
     /**
-     * A signal that the lock was granted to a waiter, after a release or because the lock became free without one.
+     * A signal that the lock was granted to a waiter, after a release or because the lock became free without one. The
+     * client confirms the grant with an attempt, which extends it to the lease time.
      *
      * @param holder the new holder, which has left the queue
      * @param grant the grant. Its lease time is the claim time: how long the server keeps the lock without a renewal,

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
-import io.reactivelock.LeaseLoss;
-import io.reactivelock.LeaseLoss.Reason;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
@@ -23,7 +21,6 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Grants that the backend pushes to a waiter, for a claim time of one second. */
 class HandOffTest {
-    /** The two clocks may differ in rate by 1 %. */
     private static final LockRequest REQUEST = LockRequest.of("a")
             .leaseTime(ofSeconds(10))
             .waitTime(ofSeconds(60))
@@ -59,79 +56,48 @@ class HandOffTest {
         return leases.get(0);
     }
 
-    @Test // F3
-    void theWinnerStartsAtOnceAndExtendsItsClaimWithOneRenewal() {
+    @ParameterizedTest // F3, F9
+    @ValueSource(ints = {0, 400, 900})
+    void theWinnerStartsAfterAnAttemptHasExtendedItsClaim(int late) {
         queued(REQUEST);
-        time.advanceTimeBy(ofMillis(200));
-        backend.handOff(0, 7, CLAIM, SERVER.plusMillis(200));
-        assertThat(lease().token().value()).isEqualTo(7);
-        // granted 200 ms after the attempt, or 1 % of that earlier on this clock; the claim less 1 % and 5 ms
-        assertThat(lease().remaining()).isEqualTo(ofMillis(1_000 - 2 - 10 - 5));
-        time.advanceTimeBy(Duration.ZERO);
-        assertThat(backend.log).containsExactly("renew");
-        backend.renewed(0, true);
-        assertThat(lease().remaining()).isEqualTo(ofMillis(9_900));
-        assertThat(backend.log).containsExactly("renew");
-    }
-
-    @Test // F9
-    void aClaimThatCannotBeExtendedExpiresWithTheClaimTime() {
-        queued(REQUEST);
+        paused.ahead(ofMillis(late)); // the signal waited in the kernel, or the process was paused
         backend.handOff(0, 7, CLAIM, SERVER);
-        time.advanceTimeBy(ofMillis(984));
-        assertThat(lease().isValid()).isTrue();
-        assertThat(backend.renewals.size()).isGreaterThan(1); // B6
-        time.advanceTimeBy(ofMillis(1));
-        assertThat(lease().isValid()).isFalse();
-        List<LeaseLoss> losses = new ArrayList<>();
-        lease().lost().subscribe(losses::add);
-        assertThat(losses.get(0).reason()).isEqualTo(Reason.EXPIRED);
-    }
 
-    @Test // F9
-    void aHandOffThatIsReadLateIsValidOnlyForTheRestOfItsClaim() {
-        queued(REQUEST);
-        paused.ahead(ofMillis(400)); // the signal waited in the kernel, or the process was paused
-        backend.handOff(0, 7, CLAIM, SERVER);
-        assertThat(lease().remaining()).isEqualTo(ofMillis(1_000 - 400 - 10 - 5));
-    }
-
-    @ParameterizedTest // F9
-    @ValueSource(ints = {501, 1_000, 2_000})
-    void aHandOffThatIsTooOldIsConfirmedByAnAttempt(int late) {
-        queued(REQUEST);
-        paused.ahead(ofMillis(late));
-        backend.handOff(0, 7, CLAIM, SERVER);
         assertThat(leases).isEmpty();
-        assertThat(backend.log).containsExactly("enqueue");
         assertThat(backend.commands.get(1).holder())
                 .isEqualTo(backend.commands.get(0).holder());
         backend.granted(1, 7);
+        time.advanceTimeBy(Duration.ZERO);
+
+        assertThat(lease().token().value()).isEqualTo(7);
         assertThat(lease().remaining()).isEqualTo(ofMillis(9_900));
+        assertThat(backend.log).containsExactly("enqueue");
+    }
+
+    @Test // F3
+    void theWinnerSurvivesAStallOfHalfItsLeaseTime() {
+        queued(REQUEST);
+        backend.handOff(0, 7, CLAIM, SERVER);
+        backend.granted(1, 7);
+
+        time.advanceTimeBy(ofSeconds(5)); // no renewal gets a reply
+
+        assertThat(lease().isValid()).isTrue();
     }
 
     @Test // F9
-    void confirmsAHandOffIfTheServersClockWentBack() {
+    void aWaiterThatHasMissedItsClaimWaitsAgain() {
         queued(REQUEST);
-        backend.handOff(0, 7, CLAIM, SERVER.minusNanos(1));
-        assertThat(leases).isEmpty();
-        assertThat(backend.log).containsExactly("enqueue");
-    }
-
-    @Test // F9, B12
-    void aServerClockThatRanAheadDoesNotExtendTheClaim() {
-        queued(REQUEST);
-        backend.handOff(0, 7, CLAIM, SERVER.plusSeconds(3_600));
-        assertThat(lease().remaining()).isLessThan(CLAIM);
-    }
-
-    @Test // F9, B10
-    void afterASuspendAHandOffIsConfirmed() {
-        queued(REQUEST);
-        paused.stepWall(ofMillis(101));
         backend.handOff(0, 7, CLAIM, SERVER);
+        backend.queued(1, SERVER.plusSeconds(2));
+
         assertThat(leases).isEmpty();
         assertThat(backend.log).containsExactly("enqueue");
+
+        backend.handOff(0, 9, CLAIM, SERVER.plusSeconds(3));
+        backend.granted(2, 9);
+
+        assertThat(lease().token().value()).isEqualTo(9);
     }
 
     @Test

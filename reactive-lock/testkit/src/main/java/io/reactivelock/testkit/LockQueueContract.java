@@ -3,6 +3,7 @@ package io.reactivelock.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
@@ -11,6 +12,21 @@ import reactor.core.publisher.Flux;
 
 /** Additional {@link LockClientContract} tests for clients on a backend with a {@code WaitQueue}. */
 public interface LockQueueContract extends LockClientContract {
+    @Test
+    @DisplayName("F3, F9: a caller that has waited starts with a whole lease, and not with the short claim of a hand-off")
+    default void givesAWaiterAWholeLease() {
+        try (Scene scene = new Scene(this)) {
+            Lease held = scene.acquired();
+            Duration withoutWaiting = held.remaining();
+            Scene.Waiter waiter = scene.waiter();
+
+            scene.await(held.release());
+            scene.await(waiter.lease);
+
+            assertThat(waiter.remainingAtStart).isGreaterThan(withoutWaiting.dividedBy(2));
+        }
+    }
+
     @Test
     @DisplayName("F1: a lost notification only delays the waiter")
     default void needsNoNotification() {

@@ -160,10 +160,14 @@ final class Scene implements AutoCloseable {
         final Mono<Lease> lease;
         private final Disposable subscription;
 
+        /** The validity of the lease at the moment of its arrival, before any renewal. */
+        volatile Duration remainingAtStart = Duration.ZERO;
+
         Waiter(Mono<Lease> acquire) {
             // disposing this subscription does not release a lease that has already arrived
             Sinks.One<Lease> sink = Sinks.one();
-            subscription = acquire.subscribe(sink::tryEmitValue, sink::tryEmitError, sink::tryEmitEmpty);
+            subscription = acquire.doOnNext(arrived -> remainingAtStart = arrived.remaining())
+                    .subscribe(sink::tryEmitValue, sink::tryEmitError, sink::tryEmitEmpty);
             lease = sink.asMono();
         }
 
