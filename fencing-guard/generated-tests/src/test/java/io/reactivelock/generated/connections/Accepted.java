@@ -36,7 +36,8 @@ enum Accepted {
             Effect.OTHER_MODE,
             "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN` and during a checked stream, and a savepoint"
                     + " begins a transaction. A driver then sends a `commit()`, `rollback()` or `setAutoCommit(true)`"
-                    + " that it would skip or refuse.",
+                    + " that it would skip or refuse. Connector/J with `useLocalTransactionState` also sends them after"
+                    + " an error.",
             "DDL or a deadlock would otherwise return the session to auto-commit, where nothing is checked."),
     AUTO_COMMIT_AS_TEXT(
             Effect.OTHER_MODE,

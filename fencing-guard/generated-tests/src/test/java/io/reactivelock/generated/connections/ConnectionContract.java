@@ -34,6 +34,25 @@ abstract class ConnectionContract<S extends Side> {
     /** Returns the names of the calls that begin, write, open a cursor, read its rest, and commit. */
     abstract List<String> slowExport();
 
+    /** Returns the calls of sequences that only a long run generates, and that a wrapper easily gets wrong. */
+    abstract List<List<String>> rareSequences();
+
+    @Test
+    void isTransparentAndClosedInRareSequences() throws SQLException {
+        Survey<S> survey = survey(Wrapping.GUARD, (all, vocabulary) -> {
+            for (List<String> names : rareSequences()) {
+                List<Step<S>> steps = names.stream()
+                        .map(name -> new Step<>(0, vocabulary.call(name)))
+                        .toList();
+                all.judge(
+                        "a rare sequence",
+                        new Sequence<>(vocabulary.setups().get(0), vocabulary.advancesLazily(), 0, steps));
+            }
+        });
+
+        assertThat(survey.findings().size()).describedAs("%s", survey).isZero();
+    }
+
     @Test
     void isTransparentAndClosed() throws SQLException {
         assertBothLaws(Seeds.fromProperties("reactivelock.sequences", IN_EVERY_BUILD));

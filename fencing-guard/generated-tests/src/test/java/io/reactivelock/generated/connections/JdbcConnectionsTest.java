@@ -50,6 +50,13 @@ class JdbcConnectionsTest {
         }
 
         @Override
+        List<List<String>> rareSequences() {
+            return List.of(
+                    List.of("setAutoCommit(false)", "prepareCall {? = call bump_#()}", "commit()"),
+                    List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "rollback()"));
+        }
+
+        @Override
         List<String> slowExport() {
             return List.of(
                     "setAutoCommit(false)",

@@ -13,6 +13,11 @@ record JdbcSetup(JdbcPool pool, boolean hasFailover, String options) implements 
     }
 
     @Override
+    public boolean forgetsTransactionAtError() {
+        return options.contains("useLocalTransactionState=true");
+    }
+
+    @Override
     public String toString() {
         return (pool + (hasFailover ? " with a failover URL " : " ") + options).strip();
     }

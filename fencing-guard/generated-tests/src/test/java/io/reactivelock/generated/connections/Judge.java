@@ -22,6 +22,9 @@ final class Judge<S extends Side> {
     private final Sequence<S> sequence;
     private final Consumer<Accepted> accept;
 
+    /** The outcomes under the valid lease. */
+    private List<Outcome> outcomes = List.of();
+
     Judge(Runner<S> runner, Sequence<S> sequence, Consumer<Accepted> accept) {
         this.runner = runner;
         this.sequence = sequence;
@@ -60,8 +63,15 @@ final class Judge<S extends Side> {
                         : ofSameSide(index, index + 1 == finding.steps() ? 0 : index + 1, finding.steps() - 1)
                                 .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
             // a driver that sends this switch fails at once if a stream is open
-            default -> followsBegin && (!call(index).has(Trait.AUTOMATIC) || index + 1 == finding.steps());
+            default ->
+                (followsBegin || isSkippedAfterError(index))
+                        && (!call(index).has(Trait.AUTOMATIC) || index + 1 == finding.steps());
         };
+    }
+
+    private boolean isSkippedAfterError(int index) {
+        return sequence.setup().forgetsTransactionAtError()
+                && outcomes.stream().limit(index).anyMatch(outcome -> outcome.failure() != null);
     }
 
     private Stream<Call<S>> ofSameSide(int index, int from, int to) {
@@ -74,6 +84,7 @@ final class Judge<S extends Side> {
 
     private Optional<Finding> transparent() {
         Run valid = runner.valid(sequence);
+        outcomes = valid.outcomes;
         if (valid.breakdown != null) {
             return found(Law.TRANSPARENT, BREAKDOWN, valid, valid.outcomes.size() + 1, valid.breakdown);
         }

@@ -50,6 +50,23 @@ class R2dbcConnectionsTest {
         }
 
         @Override
+        List<List<String>> rareSequences() {
+            return List.of(
+                    List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "execute ROLLBACK"),
+                    List.of("beginTransaction(REPEATABLE READ)", "execute CALL commits_#()"),
+                    List.of(
+                            "beginTransaction(REPEATABLE READ)",
+                            "execute DROP TABLE IF EXISTS missing",
+                            "getRowsUpdated() of a bound update"),
+                    List.of(
+                            "beginTransaction()",
+                            "setTransactionIsolationLevel(READ COMMITTED)",
+                            "getRowsUpdated() of a bound update",
+                            "commitTransaction()",
+                            "getTransactionIsolationLevel()"));
+        }
+
+        @Override
         List<String> slowExport() {
             return List.of(
                     "beginTransaction()",

@@ -90,6 +90,7 @@ final class FencedTransaction {
 
     /** Turns auto-commit off beyond the end of this transaction. */
     void stayManual() throws SQLException {
+        protocol.stayManual();
         if (autoCommit == null) {
             real.setAutoCommit(false);
         } else {

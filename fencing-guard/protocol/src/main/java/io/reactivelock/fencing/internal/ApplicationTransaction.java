@@ -155,6 +155,11 @@ public final class ApplicationTransaction<C> {
         entries.endThroughDriver();
     }
 
+    /** Notes that the application has turned auto-commit off, beyond the end of this transaction. */
+    public void stayManual() {
+        entries.stayManual();
+    }
+
     private Mono<Void> reported(Map<String, FencingToken> due, Mono<Void> advance) {
         Mono<Void> reported = advance;
         for (Map.Entry<String, FencingToken> one : due.entrySet()) {

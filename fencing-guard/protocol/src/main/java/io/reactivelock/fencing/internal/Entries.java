@@ -39,6 +39,9 @@ public interface Entries {
     /** Notes that the driver remembers a setting for the open transaction, which only its own methods for the end forget. */
     void endThroughDriver();
 
+    /** Notes that the application has turned auto-commit off during the transaction, where the session has such a mode. */
+    default void stayManual() {}
+
     /**
      * Prepares a statement for a session in auto-commit, and advances the fences that are due. {@link #after} follows.
      *

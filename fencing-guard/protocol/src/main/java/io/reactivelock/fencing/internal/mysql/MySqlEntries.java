@@ -49,6 +49,9 @@ final class MySqlEntries implements Entries {
     /** Whether the session returns to auto-commit at the end of the transaction. */
     private volatile boolean resumes;
 
+    /** Whether the application has turned auto-commit off since the entry, so that nothing commits by itself any more. */
+    private volatile boolean staysManual;
+
     /** Whether the application believes that no transaction is open. */
     private volatile boolean isHidden;
 
@@ -129,6 +132,16 @@ final class MySqlEntries implements Entries {
         needsDriver = true;
     }
 
+    @Override
+    public void stayManual() {
+        staysManual = true;
+    }
+
+    /** Tells whether the bare session would be in auto-commit if a statement ended the transaction. */
+    private boolean endsInAutoCommit() {
+        return resumes && !staysManual;
+    }
+
     /** A driver with several hosts changes its session between statements, unless it knows of the transaction. */
     @Override
     public Mono<Void> beforeAlone(
@@ -192,11 +205,20 @@ final class MySqlEntries implements Entries {
 
     @Override
     public boolean watches(UserStatement statement) {
-        return statement.boundary() != null || (resumes && statement.weight() == StatementKind.PROCEDURE);
+        return statement.boundary() != null || (endsInAutoCommit() && statement.weight() == StatementKind.PROCEDURE);
     }
 
+    /** A statement that ends the transaction does so without the driver's methods, as on the bare connection. */
     @Override
     public Mono<Sequel> after(UserStatement statement, boolean hasFailed) {
+        return sequel(statement, hasFailed).doOnNext(sequel -> {
+            if (sequel != Sequel.STAY) {
+                needsDriver = false;
+            }
+        });
+    }
+
+    private Mono<Sequel> sequel(UserStatement statement, boolean hasFailed) {
         hasPassedRow = false;
         if (isHidden && !statement.has(StatementKind.BEGIN)) {
             // The server has kept what preceded a failure, and auto-commit would have committed that.
@@ -214,7 +236,10 @@ final class MySqlEntries implements Entries {
         }
         if (statement.ends()) {
             hasOwnCheck = false;
-            return Mono.just(!statement.hasOpenWork() ? Sequel.LEAVE : resumes ? Sequel.COMMIT : Sequel.STAY);
+            if (!statement.hasOpenWork()) {
+                return Mono.just(Sequel.LEAVE);
+            }
+            return Mono.just(endsInAutoCommit() ? Sequel.COMMIT : Sequel.STAY);
         }
         // If the statement has committed, the bare session is in auto-commit again. An own check fails the next commit.
         notes.loseCounts();
@@ -305,6 +330,7 @@ final class MySqlEntries implements Entries {
         needsLeave = false;
         hasEntered = false;
         resumes = false;
+        staysManual = false;
         isHidden = false;
         needsDriver = false;
         hasBegun = false;

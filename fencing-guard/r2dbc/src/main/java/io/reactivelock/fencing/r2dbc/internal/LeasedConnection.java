@@ -367,6 +367,9 @@ final class LeasedConnection {
      */
     private Mono<Void> switchAutoCommit(boolean value) {
         staysManual = !value && hasBegun && session().pool().isMySql();
+        if (staysManual) {
+            current.stayManual();
+        }
         // PostgreSQL's driver begins a transaction here, and a lookup inside it would take its snapshot
         Mono<Void> first = value ? (isInTransaction() ? commitNow() : Mono.empty()) : usable();
         return first.then(Mono.defer(() -> Mono.from(real.setAutoCommit(value))));
