@@ -13,7 +13,8 @@ import reactor.core.publisher.Flux;
 /** Additional {@link LockClientContract} tests for clients on a backend with a {@code WaitQueue}. */
 public interface LockQueueContract extends LockClientContract {
     @Test
-    @DisplayName("F3, F9: a caller that has waited starts with a whole lease, and not with the short claim of a hand-off")
+    @DisplayName(
+            "F3, F9: a caller that has waited starts with a whole lease, and not with the short claim of a hand-off")
     default void givesAWaiterAWholeLease() {
         try (Scene scene = new Scene(this)) {
             Lease held = scene.acquired();

@@ -46,7 +46,7 @@ enum Accepted {
     PENDING_MODE(
             Effect.OTHER_MODE,
             "On MySQL and MariaDB, a checked statement or commit counts as a transaction for `SET TRANSACTION`, even if it"
-                    + " fails or touches no table. The mode of a transaction ends with it, also where the server would"
+                    + " fails or touches no table. The mode of a transaction ends with it, also where the server or the driver would"
                     + " keep it after `setAutoCommit(true)`.",
             "Its check needs a transaction, which uses up an earlier setting, and rejects a later one until it ends.");
 

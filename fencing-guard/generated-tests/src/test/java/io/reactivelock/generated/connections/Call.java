@@ -25,7 +25,7 @@ record Call<S>(Topic topic, String name, Set<Trait> traits, Accepted accepted, A
         BEGINS,
         /** The call begins a transaction, a savepoint or a stream, and leaves the session's mode of auto-commit as it is. */
         OPENS,
-        /** The call sets the access mode of the session. */
+        /** The call sets the access mode or the isolation level of the session. */
         SESSION_MODE,
         /** The call is the usual end of a transaction. */
         COMMITS

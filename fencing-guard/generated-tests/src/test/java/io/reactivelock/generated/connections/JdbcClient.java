@@ -17,6 +17,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import javax.sql.DataSource;
+import org.apache.commons.dbcp2.DelegatingConnection;
 
 /** An application with the blocking client, whose guard fences each borrowed connection. */
 final class JdbcClient implements Client<JdbcSide> {
@@ -123,6 +124,9 @@ final class JdbcClient implements Client<JdbcSide> {
             restore(connection);
         }
         connection.clearWarnings();
+        if (asksDriver && connection instanceof DelegatingConnection<?> ofDbcp) {
+            ofDbcp.clearCachedState(); // it would report the last program's schema to the next one
+        }
         return new Returned(
                 kind.isAutoCommit() && !(isAutoCommit && session.isAutoCommit()),
                 hasTransaction,

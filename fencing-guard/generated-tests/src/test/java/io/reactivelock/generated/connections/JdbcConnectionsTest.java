@@ -53,6 +53,8 @@ class JdbcConnectionsTest {
         List<List<String>> rareSequences() {
             return List.of(
                     List.of("setAutoCommit(false)", "prepareCall {? = call bump_#()}", "commit()"),
+                    List.of("executeUpdate with parameters", "rollback()", "setSavepoint()"),
+                    List.of("setReadOnly(true)", "execute START TRANSACTION READ ONLY"),
                     List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "rollback()"));
         }
 

@@ -105,6 +105,9 @@ final class Judge<S extends Side> {
             Optional<String> kind = valid.outcomes.get(index).differenceFrom(expected, topic);
             if (kind.isPresent() && index < size() && call(index).mayBe(Effect.OTHER_ANSWER)) {
                 accept.accept(call(index).accepted());
+            } else if (kind.isPresent() && index >= size() && failsOnlyInTransaction(valid, index, isRefused)) {
+                accept.accept(Accepted.OPEN_AT_CLOSE);
+                return Optional.empty();
             } else if (kind.isPresent()) {
                 return found(Law.TRANSPARENT, kind.get(), valid, index + 1, "the bare driver has " + expected);
             }
@@ -120,6 +123,14 @@ final class Judge<S extends Side> {
             return found(Law.TRANSPARENT, "other data at the end", valid, size(), evidence);
         }
         return compareReturns(valid, bare);
+    }
+
+    /** HikariCP's close fails if it restores a mode during a transaction that it does not know of. */
+    private boolean failsOnlyInTransaction(Run valid, int close, IntPredicate isRefused) {
+        Run rolledBack = runner.bare(sequence.withRollbacks(), isRefused);
+        return valid.outcomes.get(close).failure() == null
+                && valid.contents.equals(rolledBack.contents)
+                && rolledBack.outcomes.stream().skip(size()).allMatch(outcome -> outcome.failure() == null);
     }
 
     private Optional<Finding> compareReturns(Run valid, Run bare) {

@@ -118,10 +118,12 @@ final class R2dbcCalls {
         addBegin(MODES, TransactionDefinition.READ_ONLY, false);
         for (IsolationLevel level : List.of(IsolationLevel.READ_COMMITTED, IsolationLevel.REPEATABLE_READ)) {
             addBegin(ISOLATION, TransactionDefinition.ISOLATION_LEVEL, level);
-            addMethod(
+            Call<R2dbcSide> set = Call.of(
                     ISOLATION,
                     "setTransactionIsolationLevel(" + level.asSql() + ")",
-                    c -> c.setTransactionIsolationLevel(level));
+                    side -> side.call(c -> c.setTransactionIsolationLevel(level)),
+                    Trait.SESSION_MODE);
+            calls.add(isPostgres ? set : set.meeting(Accepted.PENDING_MODE));
         }
         // at this level, InnoDB locks each row that it reads
         Trait[] serializable = isPostgres ? new Trait[0] : new Trait[] {Trait.ALONE};

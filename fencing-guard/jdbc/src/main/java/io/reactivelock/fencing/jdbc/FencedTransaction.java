@@ -49,6 +49,9 @@ final class FencedTransaction {
 
     FencedTransaction(Database database, Connection real, List<BoundLease> leases, SessionNotes notes)
             throws SQLException {
+        if (real.isClosed()) {
+            real.clearWarnings(); // throws the pool's own error; HikariCP's closed connection even fails in hashCode
+        }
         this.database = database;
         this.real = real;
         this.leases = leases;

@@ -59,9 +59,9 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
                 .then(Mono.defer(() -> Mono.from(connection.commitTransaction())));
         Function<Connection, Mono<Void>> transaction =
                 connection -> Mono.from(connection.beginTransaction()).then(rest.apply(connection));
-        Function<Connection, Mono<Void>> isolated = connection -> Mono.from(
-                        connection.beginTransaction(IsolationLevel.REPEATABLE_READ))
-                .then(rest.apply(connection));
+        Function<Connection, Mono<Void>> isolated =
+                connection -> Mono.from(connection.beginTransaction(IsolationLevel.REPEATABLE_READ))
+                        .then(rest.apply(connection));
 
         RoundTrips trips = new RoundTrips(proxy);
         try {
@@ -78,10 +78,10 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
                         .contextWrite(Context.of(Lease.class, lease));
                 assertThat(trips.fewest(limit, () -> call)).isBetween(3, limit);
             }
-            Function<Connection, Mono<Void>> bare = connection -> Mono.from(
-                            connection.beginTransaction(IsolationLevel.REPEATABLE_READ))
-                    .then(Mono.defer(() -> Database.run(connection, "SELECT count(*) FROM leased")))
-                    .then(Mono.defer(() -> Mono.from(connection.commitTransaction())));
+            Function<Connection, Mono<Void>> bare =
+                    connection -> Mono.from(connection.beginTransaction(IsolationLevel.REPEATABLE_READ))
+                            .then(Mono.defer(() -> Database.run(connection, "SELECT count(*) FROM leased")))
+                            .then(Mono.defer(() -> Mono.from(connection.commitTransaction())));
             int ofDriver = trips.fewest(3, () -> Mono.usingWhen(distant.pool().create(), bare, Connection::close));
             Mono<Void> call = Mono.usingWhen(checked.create(distant.pool().create()), isolated, Connection::close)
                     .contextWrite(Context.of(Lease.class, lease));
