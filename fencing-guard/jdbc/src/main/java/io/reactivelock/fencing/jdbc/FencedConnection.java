@@ -17,8 +17,6 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
  * An application's connection. It can be borrowed before a lock and outlast it, so each transaction asks the thread
@@ -38,7 +36,6 @@ import reactor.util.Loggers;
  * <p>A thread that gets this connection from a holder has that holder's leases on it.
  */
 final class FencedConnection extends ConnectionHandle {
-    private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
     private static final Pattern CALL_ESCAPE = Pattern.compile("^\\s*+\\{\\s*+(?:\\?\\s*+=)?");
 
     private static final UserStatement UNREAD_SETTING =

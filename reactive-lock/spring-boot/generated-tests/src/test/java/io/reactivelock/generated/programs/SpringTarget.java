@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -111,11 +112,17 @@ final class SpringTarget implements Target {
                 "REQUIRES_NEW", (name, work) -> service.locked(name, () -> nested(service, work.apply(client))));
     }
 
-    /** Turns a cancel into an error. Spring would end both transactions at once, and can lose a connection then. */
+    /**
+     * Turns a cancel into an error. Spring would end both transactions at once, and can lose a connection then. The
+     * result is that of the inner transaction, because a usurper can still end the empty outer one after its commit.
+     */
     private static Mono<Void> nested(Service service, Mono<Void> work) {
         Sinks.Empty<Void> cancel = Sinks.empty();
+        AtomicBoolean hasCommitted = new AtomicBoolean();
         return service.inNewTransaction(
-                        () -> service.inNewTransaction(() -> cancel.asMono().or(work)))
+                        () -> service.inNewTransaction(() -> cancel.asMono().or(work))
+                                .doOnSuccess(committed -> hasCommitted.set(true)))
+                .onErrorComplete(ofOuter -> hasCommitted.get())
                 .cache()
                 .doOnCancel(() -> cancel.tryEmitError(new CancellationException()));
     }
