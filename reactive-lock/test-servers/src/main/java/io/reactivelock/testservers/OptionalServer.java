@@ -80,10 +80,20 @@ public final class OptionalServer {
      */
     public synchronized String address() {
         if (shared == null) {
-            shared = named().orElseGet(() -> Ports.tryUntilFree(this::start));
+            shared = unusedAddress();
             System.out.println("Tests use " + (named().isPresent() ? "the configured server" : "the emulator " + id));
         }
         return shared;
+    }
+
+    /**
+     * Starts a further emulator, for a program that needs an empty store. It stops when the JVM exits.
+     *
+     * @return its address, or the configured address if there is one
+     * @throws IllegalStateException if the store is unavailable
+     */
+    public String unusedAddress() {
+        return named().orElseGet(() -> Ports.tryUntilFree(this::start));
     }
 
     private Optional<String> named() {

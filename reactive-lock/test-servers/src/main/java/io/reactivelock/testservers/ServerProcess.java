@@ -64,10 +64,10 @@ final class ServerProcess implements AutoCloseable {
         });
     }
 
-    /** Repeats the check until it passes. Closes the server and throws if it exits or is not ready after a minute. */
+    /** Repeats the check until it passes. Closes the server and throws if it exits or is not ready after 3 minutes. */
     void await(Question question) throws IOException {
         IOException last = null;
-        for (int tries = 0; tries < 1_200; tries++) {
+        for (int tries = 0; tries < 3_600; tries++) {
             try {
                 question.ask();
                 return;

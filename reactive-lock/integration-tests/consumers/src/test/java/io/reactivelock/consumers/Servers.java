@@ -31,7 +31,8 @@ enum Servers {
     MONGODB(Optional::empty, () -> MongoServer.shared().connectionString()),
     HAZELCAST(Optional::empty, () -> HazelcastCluster.shared().addresses().get(0)),
     HAZELCAST_NAME(Optional::empty, () -> HazelcastCluster.shared().name()),
-    DYNAMODB(OptionalServer.DYNAMODB::missing, OptionalServer.DYNAMODB::address),
+    /** Each version of the program creates the same table. */
+    DYNAMODB(OptionalServer.DYNAMODB::missing, OptionalServer.DYNAMODB::unusedAddress),
     AZURE(OptionalServer.AZURITE::missing, OptionalServer.AZURITE::address);
 
     private final Supplier<Optional<String>> missing;
