@@ -117,6 +117,7 @@ final class JdbcClient implements Client<JdbcSide> {
         if (hasTransaction) {
             execute(connection, List.of(commits ? "COMMIT" : "ROLLBACK"));
         }
+        clearCache(connection);
         boolean isUsed = used.contains(connection.unwrap(driver.type));
         String ofDriver = isUsed && asksDriver ? ofDriver(connection) : newDriver;
         Settings session = isUsed ? ofSession(connection) : newSession;
@@ -124,13 +125,18 @@ final class JdbcClient implements Client<JdbcSide> {
             restore(connection);
         }
         connection.clearWarnings();
-        if (asksDriver && connection instanceof DelegatingConnection<?> ofDbcp) {
-            ofDbcp.clearCachedState(); // it would report the last program's schema to the next one
-        }
+        clearCache(connection);
         return new Returned(
                 kind.isAutoCommit() && !(isAutoCommit && session.isAutoCommit()),
                 hasTransaction,
                 (ofDriver.equals(newDriver) ? "" : ofDriver + " ") + session.othersUnless(newSession));
+    }
+
+    /** DBCP2 would report the settings that it has seen last, even those of an earlier program. */
+    private static void clearCache(Connection connection) {
+        if (connection instanceof DelegatingConnection<?> ofDbcp) {
+            ofDbcp.clearCachedState();
+        }
     }
 
     private void restore(Connection connection) throws SQLException {

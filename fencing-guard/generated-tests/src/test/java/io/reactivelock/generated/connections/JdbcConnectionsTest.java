@@ -53,6 +53,7 @@ class JdbcConnectionsTest {
         List<List<String>> rareSequences() {
             return List.of(
                     List.of("setAutoCommit(false)", "prepareCall {? = call bump_#()}", "commit()"),
+                    List.of("setAutoCommit(false)", "describe a prepared query", "executeUpdate with parameters"),
                     List.of("executeUpdate with parameters", "rollback()", "setSavepoint()"),
                     List.of("setReadOnly(true)", "execute START TRANSACTION READ ONLY"),
                     List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "rollback()"));

@@ -56,7 +56,7 @@ final class Judge<S extends Side> {
             case AUTO_COMMIT_AS_TEXT ->
                 followsBegin || ofSameSide(index, 0, size()).anyMatch(call -> call.topic() == Topic.TRANSACTIONS);
             case PENDING_MODE ->
-                call(index).has(Trait.OPENS) || call(index).has(Trait.SESSION_MODE)
+                (call(index).has(Trait.OPENS) || call(index).has(Trait.SESSION_MODE))
                         // the server keeps the mode of a transaction that this switch has committed
                         ? ofSameSide(index, index + 1, Math.min(finding.steps(), size()))
                                 .anyMatch(call -> call.has(Trait.AUTOMATIC))

@@ -265,7 +265,9 @@ abstract class ConnectionHandle {
                     batch.clear();
                     yield call.run();
                 }
-                case "getMoreResults", "getMetaData", "getParameterMetaData" -> pass(call);
+                case "getMoreResults" -> pass(call);
+                // Connector/J runs the query to describe it
+                case "getMetaData", "getParameterMetaData" -> ask(call);
                 case "close" -> {
                     closing(call);
                     resultEnded(statement);

@@ -191,14 +191,14 @@ public final class ApplicationTransaction<C> {
         if (statement.isPlain()) {
             step = entries.advance(due);
         } else if (isMaintenance(statement)) {
-            step = entries.advance(due).then(compare(link));
+            step = entries.advance(due).then(Mono.defer(entries::check));
         } else {
             step = entries.beforeAlone(statement, due, stopAutoCommit);
         }
         return own(reported(due, step));
     }
 
-    /** No transaction can contain such a statement. It changes no row, so a comparison without a lock suffices. */
+    /** No transaction can contain such a statement. It changes no row, so a check that ends before it suffices. */
     private static boolean isMaintenance(UserStatement statement) {
         return statement.kinds().equals(Set.of(StatementKind.MAINTENANCE));
     }
