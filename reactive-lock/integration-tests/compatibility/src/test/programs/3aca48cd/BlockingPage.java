@@ -14,8 +14,9 @@ public class BlockingPage {
         URI address = URI.create("postgresql://postgres:secret@localhost/postgres");
         PGSimpleDataSource hikari = new PGSimpleDataSource();
         hikari.setUrl("jdbc:postgresql://" + address.getHost() + ":" + address.getPort() + address.getPath());
-        hikari.setUser(address.getUserInfo().split(":", -1)[0]);
-        hikari.setPassword(address.getUserInfo().split(":", -1)[1]);
+        String[] login = address.getUserInfo().split(":", 2);
+        hikari.setUser(login[0]);
+        hikari.setPassword(login.length > 1 ? login[1] : null);
         Statement plain = hikari.getConnection().createStatement();
         plain.execute("CREATE TABLE item AS SELECT 'apple' AS sku, 0 AS sold");
         JdbcLockBackend backend = JdbcLockBackend.create(hikari);

@@ -9,9 +9,14 @@ import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.ZooKeeperEnsemble;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Assumptions;
 
@@ -22,7 +27,7 @@ import org.junit.jupiter.api.Assumptions;
 @SuppressWarnings("ImmutableEnumChecker") // the suppliers have no state
 enum Servers {
     REDIS(Optional::empty, () -> RedisServer.shared().uri()),
-    POSTGRESQL(Optional::empty, () -> PostgresServer.shared().r2dbcUrl()),
+    POSTGRESQL(Optional::empty, Servers::newPostgresDatabase),
     MYSQL(
             MySqlFlavour.byDefault()::missing,
             () -> MySqlServer.shared().newDatabase().r2dbcMariadbUrl()),
@@ -41,6 +46,20 @@ enum Servers {
     Servers(Supplier<Optional<String>> missing, Supplier<String> address) {
         this.missing = missing;
         this.address = address;
+    }
+
+    /** A program creates its tables, and runs both on the class path and on the module path. */
+    private static String newPostgresDatabase() {
+        PostgresServer server = PostgresServer.shared();
+        String name = "program_" + UUID.randomUUID().toString().replace("-", "");
+        String url = "jdbc:postgresql://" + server.host() + ":" + server.port() + "/" + server.database();
+        try (Connection admin = DriverManager.getConnection(url, server.username(), server.password());
+                Statement statement = admin.createStatement()) {
+            statement.execute("CREATE DATABASE " + name);
+        } catch (SQLException e) {
+            throw new IllegalStateException("could not create the database " + name, e);
+        }
+        return server.r2dbcUrl().replaceFirst("/[^/?]*(?=\\?|$)", "/" + name);
     }
 
     /** Returns the variables that a program reads. Skips its test and reports the reason if a server is missing. */
