@@ -20,6 +20,7 @@
     <module>grpc</module>
     <module>zookeeper</module>
     <module>coroutines</module>
+    <module>json</module>
     <module>jdk</module>
     <module>httpserver</module>
   </modules>

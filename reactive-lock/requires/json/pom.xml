@@ -1,0 +1,28 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.reactivelock</groupId>
+    <artifactId>reactive-lock-requires</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>reactive-lock-requires-json</artifactId>
+  <name>Reactive Lock: modules for JSON</name>
+  <description>Requires the Java modules with which Vert.x writes JSON</description>
+
+  <properties>
+    <library>json</library>
+    <requires>
+      requires com.fasterxml.jackson.core;
+    </requires>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-core</artifactId>
+      <scope>provided</scope>
+    </dependency>
+  </dependencies>
+</project>
