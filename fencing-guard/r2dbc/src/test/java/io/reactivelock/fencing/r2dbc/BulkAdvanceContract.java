@@ -115,6 +115,22 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
         }
 
         @Test
+        void keepsNoKeyWhileItWaitsForAFirstAdvance() { // E15
+            String advance = "SELECT fencing_guard_advance_3('" + a + "', %d, '" + first.holder() + "', 60000)";
+            GuardSession other = begin(READ_COMMITTED);
+            await(other.run(advance.formatted(31)));
+            Mono<Void> waiting = start(guard.with(PATIENT).advance(Map.of(a, first, b, first)));
+            database.awaitBlocked("fencing_guard_try_advance", 1);
+
+            // This change of the uncommitted row needs the key of its resource.
+            await(other.run(advance.formatted(32)));
+            await(other.commit());
+
+            await(waiting);
+            assertThat(List.of(database.highest(a), database.highest(b))).containsExactly(33L, 33L);
+        }
+
+        @Test
         void takesOneConnectionAndAStatementForAHundredResources() {
             try (TcpProxy proxy = proxy()) {
                 GuardSubject counted = behind(proxy, 8);
