@@ -4,11 +4,12 @@ import io.r2dbc.spi.ConnectionMetadata;
 import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.sql.internal.BridgedConnection;
 import io.reactivelock.sql.internal.JdbcConnections;
+import io.reactivelock.sql.internal.JdbcWire;
+import io.reactivelock.sql.internal.Wire;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -40,12 +41,14 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
 
     private final Source source;
     private final Connection connection;
+    private final Connection driver;
     private final Executor thread;
     private final Database database;
     private final ChangedSettings settings;
     private final Product product;
     private final long greetedId;
     private final boolean showsNotifications;
+    private final Threads.Blocking<Void> canceller;
     private final Set<Sinks.One<JdbcResult>> pending = ConcurrentHashMap.newKeySet();
     private final Sinks.Many<Map.Entry<String, String>> notifications =
             Sinks.many().multicast().directBestEffort();
@@ -66,8 +69,10 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
         this.product = new Product(
                 connection.getMetaData().getDatabaseProductName(),
                 connection.getMetaData().getDatabaseProductVersion());
-        this.greetedId = greetedId(JdbcConnections.ofDriver(connection));
+        this.driver = JdbcConnections.ofDriver(connection);
+        this.greetedId = JdbcWire.greetedId(driver);
         this.showsNotifications = PgJdbc.IS_PRESENT && PgJdbc.Driver.isBehind(connection);
+        this.canceller = showsNotifications ? PgJdbc.Driver.canceller(connection) : this::cancelStatement;
     }
 
     /** Connects for each subscriber, which must not cancel. */
@@ -85,20 +90,6 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
                 }
             });
         });
-    }
-
-    /** Tries the method of MariaDB's driver, and that of MySQL's. */
-    private static long greetedId(Connection driver) {
-        for (String method : List.of("getThreadId", "getId")) {
-            try {
-                if (driver.getClass().getMethod(method).invoke(driver) instanceof Long id) {
-                    return id;
-                }
-            } catch (ReflectiveOperationException otherDriver) {
-                LOG.trace("The driver has no method {}", method);
-            }
-        }
-        return -1;
     }
 
     @Override
@@ -135,13 +126,20 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
 
     @Override
     public Mono<Void> cancelRequest() {
-        return Threads.run(Threads.serial(), () -> {
-            Statement statement = running;
-            if (statement != null) {
-                statement.cancel();
-            }
-            return null;
-        });
+        return Threads.run(Threads.serial(), canceller);
+    }
+
+    private @Nullable Void cancelStatement() throws SQLException {
+        Statement statement = running;
+        if (statement != null) {
+            statement.cancel();
+        }
+        return null;
+    }
+
+    @Override
+    public Optional<Wire> wire() {
+        return JdbcWire.of(driver);
     }
 
     @Override

@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.QueryExecutor;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
@@ -32,6 +34,15 @@ final class PgJdbc {
 
         static boolean isBehind(Connection connection) throws SQLException {
             return connection.isWrapperFor(PGConnection.class);
+        }
+
+        /** Returns a call that interrupts the running statement, also after its socket has been closed. */
+        static Threads.Blocking<Void> canceller(Connection connection) throws SQLException {
+            QueryExecutor session = connection.unwrap(BaseConnection.class).getQueryExecutor();
+            return () -> {
+                session.sendQueryCancel();
+                return null;
+            };
         }
 
         /** Waits for notifications, and returns the channel and the payload of each. */

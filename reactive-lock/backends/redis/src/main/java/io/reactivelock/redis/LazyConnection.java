@@ -346,6 +346,7 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
                 return false;
             }
             watchdog.stop();
+            UnsentCommands.dropAtClose(connection);
             adopt(successor, next);
             replaced.tryEmitEmpty().orThrow();
             if (wasDown) {

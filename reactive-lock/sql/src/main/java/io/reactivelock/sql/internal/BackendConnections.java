@@ -2,9 +2,11 @@ package io.reactivelock.sql.internal;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.Result;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
@@ -21,6 +23,7 @@ public abstract class BackendConnections {
     private final ConnectionLender bypass;
     private final DedicatedConnection dedicated;
     private final Turns turns = new Turns();
+    private final Doubts doubts = new Doubts(this::test);
 
     @SuppressWarnings("this-escape") // the dedicated connection calls back only after its first statement
     protected BackendConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
@@ -48,11 +51,26 @@ public abstract class BackendConnections {
 
     /** Repeats a call whose connection has died, as an idle one can without notice. All calls are idempotent. (A13) */
     public final <T> Mono<List<T>> onPool(BackendCall<T> call) {
-        Mono<List<T>> attempt = lender.lendWithDeadline(borrowed -> on(borrowed, call), this::interruptInTurn);
+        Mono<List<T>> attempt = lender.lendWithDeadline(borrowed -> on(borrowed, call), silent -> {
+            doubts.raise();
+            return interruptInTurn(silent);
+        });
         return translated(call.what(), Mono.defer(() -> {
             long start = timeouts.now();
             return attempt.onErrorResume(this::isLost, lost -> again(attempt, lost, start));
         }));
+    }
+
+    private Mono<Void> test(Runnable hasBorrowed) {
+        return lender.lendWithDeadline(
+                borrowed -> Flux.defer(() -> borrowed.connection()
+                                .createStatement("SELECT 1")
+                                .execute())
+                        .concatMap(Result::getRowsUpdated)
+                        .then()
+                        .doFirst(hasBorrowed)
+                        .doOnError(e -> borrowed.markUnusable()),
+                silent -> Mono.empty());
     }
 
     /** A refusal of the repeat says nothing about the first request, so each failure is an unknown outcome. (A4) */

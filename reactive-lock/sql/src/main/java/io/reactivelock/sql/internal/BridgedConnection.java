@@ -10,6 +10,9 @@ public interface BridgedConnection extends Connection {
     /** Returns the session id in MySQL's greeting, or -1. */
     long greetedId();
 
+    /** Returns the socket, if the driver shows it. */
+    Optional<Wire> wire();
+
     /** Makes {@link #close()} evict the session from its pool. Otherwise it returns there with its own settings. */
     void markUnusable();
 

@@ -59,6 +59,9 @@ public final class DedicatedConnection {
     /** Runs a statement on a connection from {@link #get}, with the timeout. Cancelling does not stop the statement. */
     public <T> Mono<T> send(Connection connection, Mono<T> statement) {
         Mono<T> answered = timeouts.limit(statement)
+                .doOnError(
+                        TimeoutException.class,
+                        silent -> PooledConnections.wire(connection).ifPresent(Wire::reset))
                 .onErrorResume(isUnusable, e -> drop(connection).then(abandon(connection, e)));
         return Mono.fromFuture(turns.take(answered)::toFuture, true);
     }

@@ -118,7 +118,7 @@ public final class JdbcConnections {
     }
 
     /** Does not ask {@code isWrapperFor}, with which older versions of Tomcat's pool deny their own entry. */
-    private static Optional<Object> unwrap(Wrapper wrapper, List<Class<?>> types) {
+    static Optional<Object> unwrap(Wrapper wrapper, List<Class<?>> types) {
         for (Class<?> type : types) {
             try {
                 return Optional.of(wrapper.unwrap(type));
@@ -130,7 +130,7 @@ public final class JdbcConnections {
     }
 
     /** An application server has its pools and drivers in a class loader above that of this library, or beside it. */
-    private static List<Class<?>> visible(List<String> names, Class<?> neighbour) {
+    static List<Class<?>> visible(List<String> names, Class<?> neighbour) {
         return names.stream()
                 .flatMap(name -> load(name, neighbour).or(() -> load(name, JdbcConnections.class)).stream())
                 .toList();

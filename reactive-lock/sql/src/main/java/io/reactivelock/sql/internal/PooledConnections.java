@@ -3,6 +3,7 @@ package io.reactivelock.sql.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Wrapped;
+import java.util.Optional;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
@@ -27,6 +28,17 @@ public final class PooledConnections {
         return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
                 ? bare(inner)
                 : factory;
+    }
+
+    /** Returns the socket of a connection, unless a wrapper or another version of its driver hides it. */
+    public static Optional<Wire> wire(Connection connection) {
+        Connection bare = bare(connection);
+        if (bare instanceof BridgedConnection bridged) {
+            return bridged.wire();
+        }
+        return DriverMembers.at(bare, "client.connection")
+                .or(() -> DriverMembers.at(bare, "client.client.connection"))
+                .flatMap(NettyWire::ofReactor);
     }
 
     /** Interrupts a statement on PostgreSQL. If a wrapper hides the driver, the statement ends by itself. */
@@ -79,9 +91,13 @@ public final class PooledConnections {
                 : discard(connection, timeouts);
     }
 
-    /** Ends the session, so the server rolls back its transaction. The pool drops the connection on its return. */
-    static Mono<Void> abort(Connection connection, ReplyTimeouts timeouts) {
-        return discard(bare(connection), timeouts);
+    /**
+     * Ends a silent connection, and drops the requests that it has not delivered. The pool drops the connection on its
+     * return.
+     */
+    public static Mono<Void> abort(Connection connection, ReplyTimeouts timeouts) {
+        return discard(bare(connection), timeouts)
+                .doFirst(() -> wire(connection).ifPresent(Wire::reset));
     }
 
     /**

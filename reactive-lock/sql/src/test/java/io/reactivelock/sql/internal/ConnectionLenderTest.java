@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -165,7 +166,9 @@ class ConnectionLenderTest {
     @DisplayName("G12: while interrupts are slow, abandoned connections make room one after another")
     void abandonsAtThePaceOfTheInterrupts() {
         grant.tryEmitValue(pooled);
-        BackendConnections connections = new SlowInterrupts(new Factory(grant.asMono()));
+        AtomicInteger left = new AtomicInteger(3);
+        BackendConnections connections = new SlowInterrupts(
+                new Factory(Mono.defer(() -> left.getAndDecrement() > 0 ? grant.asMono() : Mono.never())));
         for (int i = 0; i < 3; i++) {
             connections
                     .onPool(new Call(reply.asMono().map(List::of)))

@@ -1,0 +1,55 @@
+package io.reactivelock.sql.internal;
+
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Tests the idle connections of a pool side by side, after one of its connections has been silent. A failover or a
+ * forgotten flow kills them all, and the callers would otherwise find them one after another. Thread-safe. (G14)
+ *
+ * <p>Each test keeps its connection, so that the next test gets another one. The first quick answer ends the series. At
+ * most one test waits for the pool at a time.
+ */
+public final class Doubts {
+
+    private static final Logger LOG = Loggers.getLogger(Doubts.class);
+
+    /** A connection that has not answered after this time is left to its test, and the next one is borrowed. */
+    private static final Duration QUICK = Duration.ofMillis(100);
+
+    private final Function<Runnable, Mono<?>> test;
+    private final AtomicBoolean isRunning = new AtomicBoolean();
+
+    /**
+     * @param test borrows a connection, runs the callback, sends a statement, and gives up a silent connection
+     */
+    public Doubts(Function<Runnable, Mono<?>> test) {
+        this.test = test;
+    }
+
+    /** Starts the tests unless they are running. */
+    public void raise() {
+        if (isRunning.compareAndSet(false, true)) {
+            Mono.defer(this::next)
+                    .repeat(Lender.MOST_DEAD)
+                    .takeWhile(isSlow -> isSlow)
+                    .doFinally(end -> isRunning.set(false))
+                    .subscribe();
+        }
+    }
+
+    /** Starts one test, and emits whether its connection has failed to answer quickly. */
+    private Mono<Boolean> next() {
+        Sinks.One<Boolean> isSlow = Sinks.one();
+        test.apply(() -> Mono.delay(QUICK).subscribe(late -> isSlow.tryEmitValue(true)))
+                .doOnError(e -> LOG.debug("An idle connection has failed its test", e))
+                .onErrorComplete()
+                .subscribe(null, null, () -> isSlow.tryEmitValue(false));
+        return isSlow.asMono();
+    }
+}

@@ -1,0 +1,45 @@
+package io.reactivelock.sql.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+import reactor.test.scheduler.VirtualTimeScheduler;
+
+class DoubtsTest {
+
+    private final VirtualTimeScheduler time = VirtualTimeScheduler.getOrSet();
+    private final AtomicInteger tests = new AtomicInteger();
+
+    @AfterEach
+    void restoreTime() {
+        VirtualTimeScheduler.reset();
+    }
+
+    @Test
+    void testsSilentConnectionsSideBySideUntilOneAnswers() { // G14
+        Doubts doubts = new Doubts(
+                borrowed -> (tests.incrementAndGet() <= 9 ? Mono.never() : Mono.just("answer")).doFirst(borrowed));
+
+        doubts.raise();
+        time.advanceTimeBy(Duration.ofSeconds(1));
+        assertThat(tests).hasValue(10);
+        time.advanceTimeBy(Duration.ofMinutes(1));
+
+        assertThat(tests).hasValue(10);
+    }
+
+    @Test
+    void addsOnlyOneWaiterToAnExhaustedPool() { // G14
+        Doubts doubts = new Doubts(borrowed -> Mono.never().doFirst(tests::incrementAndGet));
+
+        doubts.raise();
+        doubts.raise();
+        time.advanceTimeBy(Duration.ofMinutes(1));
+
+        assertThat(tests).hasValue(1);
+    }
+}
