@@ -99,6 +99,13 @@
       <artifactId>commons-dbcp2</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The embedded Redis brings a version that is too old for DBCP2. -->
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-pool2</artifactId>
+      <version>2.13.0</version>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.hibernate.orm</groupId>
       <artifactId>hibernate-core</artifactId>

@@ -384,10 +384,12 @@ public final class VertxFencingGuard {
         return grant(
                 locks,
                 GrantRetry.first(request, options),
-                (retry, lease) -> advance(lease.name(), lease.token())
-                        .recover(error -> Future.failedFuture(retry.advanceFailed(error)))
-                        // if the lease has ended, withLock reports the loss
-                        .compose(done -> lease.isValid() ? leases.during(lease, work) : Future.succeededFuture()));
+                (retry, lease) -> leases.during(
+                        lease,
+                        held -> advance(held.name(), held.token())
+                                .recover(error -> Future.failedFuture(retry.advanceFailed(error)))
+                                // if the lease has ended, withLock reports the loss
+                                .<T>compose(done -> held.isValid() ? work.apply(held) : Future.succeededFuture())));
     }
 
     /**

@@ -24,6 +24,7 @@ import io.reactivelock.fencing.r2dbc.RoundTripContract;
 import io.reactivelock.fencing.r2dbc.RowFenceContract;
 import io.reactivelock.fencing.r2dbc.RunOnceContract;
 import io.reactivelock.fencing.r2dbc.SchemaRightsContract;
+import io.reactivelock.fencing.r2dbc.SilenceContract;
 import io.reactivelock.fencing.r2dbc.UpdateContract;
 import io.reactivelock.fencing.r2dbc.VerifySchemaContract;
 import io.reactivelock.fencing.r2dbc.WithLockContract;
@@ -128,6 +129,13 @@ class VertxFencingGuardContractTest {
     class Schemas extends VerifySchemaContract.OnPostgres {
         Schemas() {
             super(hostile);
+        }
+    }
+
+    @Nested
+    class Silences extends SilenceContract<Database> {
+        Silences() {
+            super(plain);
         }
     }
 

@@ -45,6 +45,7 @@ abstract class ConnectionHandle {
             "getMaxUserNameLength");
 
     final Connection real;
+    final ThreadWait threadWait = new ThreadWait();
     private @Nullable Connection proxy;
 
     ConnectionHandle(Connection real) {
@@ -64,6 +65,7 @@ abstract class ConnectionHandle {
     /** Runs a call that returns an object of the driver, through which the application can write unseen. */
     @Nullable
     Object expose(Call<?> call) throws SQLException {
+        threadWait.sendsUnseen();
         return ask(call);
     }
 
@@ -104,7 +106,8 @@ abstract class ConnectionHandle {
     }
 
     /** A close is never refused. It can use the network, so no interrupt may reach it. */
-    private static @Nullable Object closing(Call<?> call) throws SQLException {
+    @Nullable
+    Object closing(Call<?> call) throws SQLException {
         return ThreadLeases.<@Nullable Object, SQLException>shielded(null, call::run);
     }
 
@@ -239,6 +242,7 @@ abstract class ConnectionHandle {
         @Override
         @Nullable
         Object call(Object self, Method method, @Nullable Object[] arguments, Call<?> call) throws SQLException {
+            threadWait.sends(arguments[arguments.length > 1 && arguments[0] instanceof Integer ? 1 : 0]);
             Object value = switch (method.getName()) {
                 case "execute", "executeQuery", "executeUpdate", "executeLargeUpdate" -> {
                     if (arguments[0] instanceof String sql) {

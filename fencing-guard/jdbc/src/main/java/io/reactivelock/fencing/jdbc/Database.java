@@ -11,6 +11,10 @@ import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.SqlGuard;
+import io.reactivelock.fencing.internal.Waits;
+import io.reactivelock.fencing.internal.Watch;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +29,7 @@ final class Database {
     private final Product product;
     private final JdbcPool pool;
     private final FencedLeases<JdbcSession> fenced = new FencedLeases<>();
+    private final Watch watch;
     private final SqlGuard<JdbcSession> guard;
 
     /** Weak, so that an entry ends with its lease, which holds the token. */
@@ -35,7 +40,9 @@ final class Database {
         this.product = product;
         this.pool = pool;
         fenced.use();
-        this.guard = new SqlGuard<>(pool.source(), new CallRunner<>(pool, pool.options(), fenced), Leases.IN_CONTEXT);
+        CallRunner<JdbcSession> runner = new CallRunner<>(pool, pool.options(), fenced);
+        this.watch = runner.watch();
+        this.guard = new SqlGuard<>(pool.source(), runner, Leases.IN_CONTEXT);
     }
 
     Product product() {
@@ -48,6 +55,21 @@ final class Database {
 
     SqlGuard<JdbcSession> guard() {
         return guard;
+    }
+
+    Watch watch() {
+        return watch;
+    }
+
+    /** Returns the waits of an application's connection, for a call under some leases. */
+    Waits waits(Connection real, SessionNotes notes, List<BoundLease> leases) throws SQLException {
+        Waits waits = notes.waits();
+        if (waits == null) {
+            waits = notes.keep(watch.on(JdbcSession.ofCaller(pool, real)));
+        }
+        waits.under(leases.get(leases.size() - 1).lease()::remaining);
+        waits.hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
+        return waits;
     }
 
     ApplicationTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases, SessionNotes notes) {

@@ -7,6 +7,7 @@ import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.StatementText;
 import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.Waits;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -32,8 +33,6 @@ import org.jspecify.annotations.Nullable;
  * one that the driver began     enters, if no advance is due         passes
  * one from before the lock      is refused; its commit is checked    passes
  * </pre>
- *
- * <p>A thread that gets this connection from a holder has that holder's leases on it.
  */
 final class FencedConnection extends ConnectionHandle {
     private static final Pattern CALL_ESCAPE = Pattern.compile("^\\s*+\\{\\s*+(?:\\?\\s*+=)?");
@@ -46,38 +45,22 @@ final class FencedConnection extends ConnectionHandle {
     private final Lock turn = new ReentrantLock();
 
     // Guarded by turn
+    private final ConnectionLeases holders;
     private final Results results;
     private @Nullable FencedTransaction transaction;
     private boolean hasOtherTransaction;
     private boolean isReadOnly;
     private boolean isEvicted;
-    private List<BoundLease> lastLeases;
-    private Thread lastHolder = Thread.currentThread();
 
     FencedConnection(Connection real, LazyDatabase lazyDatabase) {
         super(real);
         this.lazyDatabase = lazyDatabase;
         this.results = new Results(real, notes);
-        this.lastLeases = ThreadLeases.fencedBy(lazyDatabase.source());
+        this.holders = new ConnectionLeases(lazyDatabase.source());
     }
 
     boolean isOf(LazyDatabase other) {
         return lazyDatabase == other;
-    }
-
-    private List<BoundLease> leases() {
-        List<BoundLease> own = ThreadLeases.fencedBy(lazyDatabase.source());
-        if (!own.isEmpty()) {
-            lastLeases = own;
-            lastHolder = Thread.currentThread();
-        }
-        return own.isEmpty() && Thread.currentThread() != lastHolder ? lastLeases : own;
-    }
-
-    /** A request that goes on after its lock, on another thread, may still load its entities. */
-    private boolean hasOutlived(List<BoundLease> leases) {
-        return ThreadLeases.fencedBy(lazyDatabase.source()).isEmpty()
-                && leases.stream().noneMatch(BoundLease::isHeld);
     }
 
     private boolean isPostgres() throws SQLException {
@@ -88,8 +71,8 @@ final class FencedConnection extends ConnectionHandle {
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
     Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Call<?> call) throws SQLException {
-        return step(true, () -> {
-            List<BoundLease> leases = leases();
+        return step(true, call, () -> {
+            List<BoundLease> leases = holders.current();
             if (transaction == null && leases.isEmpty()) {
                 return unfenced(sql, call);
             }
@@ -98,7 +81,7 @@ final class FencedConnection extends ConnectionHandle {
             for (String text : sql) {
                 statement = guard.read(statement, CALL_ESCAPE.matcher(text).replaceFirst(""));
             }
-            return transaction == null && !statement.mayWrite() && hasOutlived(leases)
+            return transaction == null && !statement.mayWrite() && holders.haveEnded(leases)
                     ? unfenced(sql, call)
                     : fenced(leases, running, statement, call);
         });
@@ -108,9 +91,9 @@ final class FencedConnection extends ConnectionHandle {
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
     Object join(UserStatement effect, Call<?> call) throws SQLException {
-        return step(true, () -> {
-            List<BoundLease> leases = leases();
-            if (transaction != null || !(effect.mayWrite() ? leases.isEmpty() : hasOutlived(leases))) {
+        return step(true, null, () -> {
+            List<BoundLease> leases = holders.current();
+            if (transaction != null || !(effect.mayWrite() ? leases.isEmpty() : holders.haveEnded(leases))) {
                 return fenced(leases, null, effect, call);
             }
             notes.sending(effect);
@@ -118,18 +101,36 @@ final class FencedConnection extends ConnectionHandle {
         });
     }
 
-    /** The advance needs a commit of its own, so it must precede a transaction that the driver may begin. */
     @Override
-    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
     Object ask(Call<?> call) throws SQLException {
+        return afterAdvance(false, call);
+    }
+
+    @Override
+    @Nullable
+    Object expose(Call<?> call) throws SQLException {
+        return afterAdvance(true, () -> {
+            notes.expose();
+            threadWait.sendsUnseen();
+            return call.run();
+        });
+    }
+
+    /**
+     * The advance needs a commit of its own, so it must precede a transaction that the driver may begin.
+     *
+     * @param beginsLater whether the call returns an object that can begin one after auto-commit is turned off
+     */
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
+    private @Nullable Object afterAdvance(boolean beginsLater, Call<?> call) throws SQLException {
         return pass(() -> {
-            List<BoundLease> leases = leases();
+            List<BoundLease> leases = holders.current();
             if (transaction == null
-                    && !hasOutlived(leases)
-                    && !real.getAutoCommit()
+                    && !holders.haveEnded(leases)
+                    && (!real.getAutoCommit() || (beginsLater && isAdvanceDue(leases)))
                     && !(isPostgres() ? hasBegunOnServer() : hasOtherTransaction)) {
-                requireHeld(leases);
+                ConnectionLeases.requireHeld(leases);
                 FencedTransaction advance = next(leases);
                 advance.open(false);
                 advance.restore();
@@ -138,13 +139,8 @@ final class FencedConnection extends ConnectionHandle {
         });
     }
 
-    @Override
-    @Nullable
-    Object expose(Call<?> call) throws SQLException {
-        return ask(() -> {
-            notes.expose();
-            return call.run();
-        });
+    private boolean isAdvanceDue(List<BoundLease> leases) throws SQLException {
+        return !lazyDatabase.of(real).toAdvance(leases).isEmpty();
     }
 
     @Override
@@ -152,19 +148,60 @@ final class FencedConnection extends ConnectionHandle {
     Object pass(Call<?> call) throws SQLException {
         turn.lock();
         try {
-            return ThreadLeases.<@Nullable Object, SQLException>shielded(null, call::run);
+            return threadWait.<@Nullable Object>during(() -> {
+                watchUnderLeases();
+                return ThreadLeases.<@Nullable Object, SQLException>shielded(null, call::run);
+            });
         } finally {
             forgetEndedTransaction();
             turn.unlock();
         }
     }
 
-    /** Runs a call that the guard may surround with statements, after it has caught up with the driver. */
+    /** A transaction has put its connection under the watch, and so does any call of a holder. */
+    private void watchUnderLeases() throws SQLException {
+        Waits known = notes.waits();
+        if (transaction != null && known != null) {
+            threadWait.watch(known);
+            return;
+        }
+        Database database = lazyDatabase.known();
+        List<BoundLease> leases = holders.ofThread();
+        if (database != null && !leases.isEmpty() && !real.isClosed()) {
+            threadWait.watch(database.waits(real, notes, leases));
+        }
+    }
+
+    /** The close of a stream reads its remaining rows. It need not wait for its turn, because it may stop a call. */
+    @Override
+    @Nullable
+    Object closing(Call<?> call) throws SQLException {
+        if (!turn.tryLock()) {
+            return super.closing(call);
+        }
+        try {
+            return pass(call);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    /**
+     * Runs a call that the guard may surround with statements, after it has caught up with the driver.
+     *
+     * @param ofDriver the driver's own call, which chooses the error if the driver sends nothing during a stream
+     */
     @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
-    private @Nullable Object step(boolean sends, Call<?> call) throws SQLException {
+    private @Nullable Object step(boolean sends, @Nullable Call<?> ofDriver, Call<?> call) throws SQLException {
         return pass(() -> {
             if (sends) {
-                results.requireFreeWire();
+                SQLException refusal = results.refusalDuringStream();
+                if (refusal != null && ofDriver != null) {
+                    return ofDriver.run();
+                }
+                if (refusal != null) {
+                    throw refusal;
+                }
                 endStream();
             }
             if (transaction != null && isPostgres() && !real.isClosed() && !hasBegunOnServer()) {
@@ -183,7 +220,7 @@ final class FencedConnection extends ConnectionHandle {
     }
 
     private FencedTransaction next(List<BoundLease> leases) throws SQLException {
-        FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, notes);
+        FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, notes, threadWait);
         transaction = next;
         return next;
     }
@@ -220,6 +257,7 @@ final class FencedConnection extends ConnectionHandle {
                 commitOpenTransaction();
             }
             setAutoCommit(autoCommit);
+            notes.sending(statement);
             return call.run();
         }
         FencedTransaction open = transaction;
@@ -250,14 +288,13 @@ final class FencedConnection extends ConnectionHandle {
 
     private FencedTransaction start(List<BoundLease> leases, UserStatement statement, boolean isAlone)
             throws SQLException {
-        requireHeld(leases);
+        ConnectionLeases.requireHeld(leases);
         boolean hasBegun = hasBegunOnServer();
         hasOtherTransaction &= hasBegun || !isPostgres();
-        if (hasOtherTransaction
-                || (hasBegun && !lazyDatabase.of(real).toAdvance(leases).isEmpty())) {
+        if (hasOtherTransaction || (hasBegun && isAdvanceDue(leases))) {
             throw FencedTransaction.begunEarlier(leases);
         }
-        FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, notes);
+        FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, notes, threadWait);
         next.requireCheckable(statement, isAlone);
         transaction = next;
         if (hasBegun) {
@@ -276,14 +313,6 @@ final class FencedConnection extends ConnectionHandle {
     /** Connector/J would ask the server. */
     private boolean isReadOnly() throws SQLException {
         return isPostgres() ? real.isReadOnly() : isReadOnly;
-    }
-
-    private static void requireHeld(List<BoundLease> leases) {
-        for (BoundLease lease : leases) {
-            if (!lease.isHeld()) {
-                throw FencedTransaction.ended(lease);
-            }
-        }
     }
 
     @Override
@@ -305,7 +334,7 @@ final class FencedConnection extends ConnectionHandle {
     @Override
     String textFor(String sql) throws SQLException {
         Diagnostics last = results.replaced();
-        return last == null || leases().isEmpty()
+        return last == null || holders.current().isEmpty()
                 ? sql
                 : Objects.requireNonNullElse(lazyDatabase.of(real).guard().withRowCount(sql, last.rows()), sql);
     }
@@ -332,13 +361,13 @@ final class FencedConnection extends ConnectionHandle {
                     return null;
                 });
             case "setReadOnly" ->
-                step(false, () -> {
+                step(false, null, () -> {
                     call.run();
                     isReadOnly = Boolean.TRUE.equals(argument);
                     return null;
                 });
             default ->
-                step(transaction != null, () -> {
+                step(transaction != null && !keepsManual(method, argument), null, () -> {
                     if (method.equals("setAutoCommit")) {
                         setAutoCommit(Boolean.TRUE.equals(argument));
                     } else {
@@ -347,6 +376,11 @@ final class FencedConnection extends ConnectionHandle {
                     return null;
                 });
         };
+    }
+
+    private boolean keepsManual(String method, @Nullable Object argument) throws SQLException {
+        FencedTransaction open = transaction;
+        return method.equals("setAutoCommit") && Boolean.FALSE.equals(argument) && open != null && !open.isAutoCommit();
     }
 
     private void setAutoCommit(boolean value) throws SQLException {
@@ -386,7 +420,7 @@ final class FencedConnection extends ConnectionHandle {
     /** Checks and commits a fenced transaction, or any other one that is open under leases. */
     private boolean commitOpenTransaction() throws SQLException {
         if (transaction == null && hasUnseenTransaction()) {
-            next(leases()).adopt();
+            next(holders.current()).adopt();
         }
         if (transaction == null) {
             return false;
@@ -399,7 +433,7 @@ final class FencedConnection extends ConnectionHandle {
 
     /** Tells whether a holder has a transaction that the guard has not begun, such as that of a COPY. */
     private boolean hasUnseenTransaction() throws SQLException {
-        if (hasOutlived(leases()) || real.isClosed()) {
+        if (holders.haveEnded(holders.current()) || real.isClosed()) {
             return false;
         }
         return isPostgres()

@@ -1,9 +1,12 @@
 package io.reactivelock.fencing.jdbc;
 
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.util.List;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 
@@ -11,7 +14,10 @@ import javax.sql.DataSource;
 record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements DataSource {
     @Override
     public Connection getConnection() throws SQLException {
-        return guard.fenced(pool.getConnection());
+        Database database = guard.lazyDatabase().known();
+        List<BoundLease> leases = ThreadLeases.fencedBy(pool);
+        return guard.fenced(
+                database == null || leases.isEmpty() ? pool.getConnection() : PoolWait.borrow(database, leases));
     }
 
     @Override

@@ -1,7 +1,5 @@
 package io.reactivelock.fencing.jdbc;
 
-import static io.reactivelock.fencing.jdbc.JdbcCalls.await;
-
 import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.fencing.FencingException;
@@ -39,6 +37,7 @@ final class FencedTransaction {
     private final Database database;
     private final Connection real;
     private final JdbcSession session;
+    private final ThreadWait threadWait;
     private final ApplicationTransaction<JdbcSession> protocol;
 
     /** The application's mode of auto-commit, while the guard has turned that of the driver off. */
@@ -47,7 +46,7 @@ final class FencedTransaction {
     private boolean hasWritten;
     private boolean isOver;
 
-    FencedTransaction(Database database, Connection real, List<BoundLease> leases, SessionNotes notes)
+    FencedTransaction(Database database, Connection real, List<BoundLease> leases, SessionNotes notes, ThreadWait wait)
             throws SQLException {
         if (real.isClosed()) {
             real.clearWarnings(); // throws the pool's own error; HikariCP's closed connection even fails in hashCode
@@ -57,6 +56,12 @@ final class FencedTransaction {
         this.leases = leases;
         this.session = JdbcSession.ofCaller(database.pool(), real);
         this.protocol = database.transaction(session, leases, notes);
+        this.threadWait = wait;
+        wait.watch(database.waits(real, notes, leases));
+    }
+
+    private <T> Optional<T> await(Mono<T> step) throws SQLException {
+        return threadWait.await(step);
     }
 
     static FencingGuardException begunEarlier(List<BoundLease> leases) {
@@ -162,6 +167,7 @@ final class FencedTransaction {
         try {
             return StatementCancel.<@Nullable Object>atLoss(
                     leases,
+                    session,
                     running,
                     () -> session.<@Nullable Object>locked(() -> {
                         requireNoLoss();

@@ -8,11 +8,15 @@ import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.internal.mysql.MySqlDialect;
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
 import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.sql.internal.OutsidePool;
 import java.io.EOFException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -22,18 +26,53 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/**
- * An application's {@link DataSource} as a source of sessions.
- *
- * @param borrowers the threads that wait for a connection
- */
-record JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options, Executor borrowers)
-        implements SqlPool<JdbcSession> {
+/** An application's {@link DataSource} as a source of sessions. */
+final class JdbcPool implements SqlPool<JdbcSession> {
+
     /** Further calls queue, so that a burst does not start a thread for each. */
     private static final int BORROWERS = 16;
 
     /** MariaDB's driver reports a closed connection with this number. */
     private static final int CLOSED = 1220;
+
+    /** The packages of the further pools and the drivers whose connections all lead to one address. */
+    private static final List<String> PLAIN = List.of(
+            "io.agroal.",
+            "com.alibaba.druid.pool.DruidDataSource",
+            "com.mchange.",
+            "org.postgresql.",
+            "org.mariadb.",
+            "com.mysql.");
+
+    private final DataSource source;
+    private final boolean isMySql;
+    private final FencingGuardOptions options;
+    private final Executor borrowers;
+
+    /** Null until a question has looked for it, because a wrapper may block or fail while it is unwrapped. */
+    private volatile @Nullable OutsidePool outside;
+
+    /**
+     * @param borrowers the threads that wait for a connection
+     */
+    JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options, Executor borrowers) {
+        this.source = source;
+        this.isMySql = isMySql;
+        this.options = options;
+        this.borrowers = borrowers;
+    }
+
+    DataSource source() {
+        return source;
+    }
+
+    boolean isMySql() {
+        return isMySql;
+    }
+
+    FencingGuardOptions options() {
+        return options;
+    }
 
     static Executor newBorrowers() {
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
@@ -49,8 +88,44 @@ record JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options,
 
     @Override
     public Mono<SqlSession<JdbcSession>> borrow() {
-        return JdbcCalls.on(borrowers, () -> {
-            Connection connection = source.getConnection();
+        return open(borrowers, source::getConnection);
+    }
+
+    @Override
+    public Mono<SqlSession<JdbcSession>> beside() {
+        return open(JdbcCalls.THREADS, () -> {
+            OutsidePool found = findOutside();
+            return found == null ? source.getConnection() : found.connect();
+        });
+    }
+
+    private @Nullable OutsidePool findOutside() {
+        if (outside == null) {
+            outside = OutsidePool.of(source).orElse(null);
+        }
+        return outside;
+    }
+
+    @Override
+    public boolean bypassesPool() {
+        return outside != null;
+    }
+
+    @Override
+    public boolean mayRoute() {
+        OutsidePool found = outside;
+        return (found == null || !found.is(source))
+                && PLAIN.stream().noneMatch(source.getClass().getName()::startsWith);
+    }
+
+    @Override
+    public void replaceIdle() {
+        JdbcCalls.THREADS.execute(() -> Optional.ofNullable(findOutside()).ifPresent(OutsidePool::replaceIdle));
+    }
+
+    private Mono<SqlSession<JdbcSession>> open(Executor threads, Call<Connection> connect) {
+        return JdbcCalls.on(threads, () -> {
+            Connection connection = connect.run();
             try {
                 return JdbcSession.borrowed(this, connection);
             } catch (SQLException | RuntimeException e) {

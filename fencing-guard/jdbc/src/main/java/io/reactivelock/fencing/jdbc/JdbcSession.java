@@ -7,10 +7,14 @@ import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Step;
 import io.reactivelock.sql.internal.JdbcConnections;
+import io.reactivelock.sql.internal.JdbcWire;
+import io.reactivelock.sql.internal.Wire;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -42,7 +47,7 @@ final class JdbcSession implements SqlSession<JdbcSession> {
     private final Connection ofDriver;
     private final @Nullable PgDriver postgres;
     private final boolean isBorrowed;
-    private final Lock wire = new ReentrantLock();
+    private final Lock turn = new ReentrantLock();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger pending = new AtomicInteger();
     private final Mono<Boolean> discarded =
@@ -54,7 +59,7 @@ final class JdbcSession implements SqlSession<JdbcSession> {
     private volatile @Nullable Connection lent;
     private volatile boolean isSevered;
 
-    // Guarded by wire
+    // Guarded by turn
     private boolean wasAutoCommit = true;
     private boolean isBeginPending;
     private boolean isRetired;
@@ -74,12 +79,22 @@ final class JdbcSession implements SqlSession<JdbcSession> {
         session.locked(() -> {
             session.wasAutoCommit = jdbc.getAutoCommit();
             if (!session.wasAutoCommit) {
-                jdbc.rollback();
-                jdbc.setAutoCommit(true);
+                session.turnAutoCommitOn();
             }
             return true;
         });
         return session;
+    }
+
+    /** The borrower has given up after the reply timeout, and a silent connection must not keep this thread. */
+    private void turnAutoCommitOn() throws SQLException {
+        Disposable limit = Mono.delay(pool.options().replyTimeout()).subscribe(late -> cut());
+        try {
+            jdbc.rollback();
+            jdbc.setAutoCommit(true);
+        } finally {
+            limit.dispose();
+        }
     }
 
     static JdbcSession ofCaller(JdbcPool pool, Connection jdbc) throws SQLException {
@@ -90,7 +105,7 @@ final class JdbcSession implements SqlSession<JdbcSession> {
 
     /** Runs a call on the current thread, between the other calls of this connection. */
     <T extends @Nullable Object> T locked(Call<T> call) throws SQLException {
-        wire.lock();
+        turn.lock();
         try {
             isBeginPending = false;
             return call.run();
@@ -98,7 +113,7 @@ final class JdbcSession implements SqlSession<JdbcSession> {
             try {
                 noteState();
             } finally {
-                wire.unlock();
+                turn.unlock();
             }
         }
     }
@@ -221,7 +236,26 @@ final class JdbcSession implements SqlSession<JdbcSession> {
 
     @Override
     public long greetedId() {
-        return postgres == null ? -1 : postgres.backendPid();
+        return postgres == null ? JdbcWire.greetedId(ofDriver) : postgres.backendPid();
+    }
+
+    @Override
+    public Optional<Wire> wire() {
+        return JdbcWire.of(ofDriver);
+    }
+
+    @Override
+    public void abort() {
+        JdbcCalls.THREADS.execute(() -> JdbcConnections.evict(pool.source(), jdbc));
+    }
+
+    /** Stops a running statement. PostgreSQL's {@code Statement.cancel} would make its thread wait for the request. */
+    void cancel(Statement running) throws SQLException {
+        if (postgres == null) {
+            running.cancel();
+        } else {
+            postgres.cancel();
+        }
     }
 
     /** A session serves one work, which finds its connection in {@link #lent}. */
@@ -266,6 +300,7 @@ final class JdbcSession implements SqlSession<JdbcSession> {
                     }
                     jdbc.close();
                 })
+                .timeout(pool.options().replyTimeout())
                 .onErrorResume(e -> discard())
                 .subscribe(null, null, then);
     }

@@ -36,6 +36,12 @@ final class LazyDatabase {
         return source;
     }
 
+    /** Returns the database, unless no connection has shown it yet. */
+    @Nullable
+    Database known() {
+        return found.get();
+    }
+
     Database of(Connection connection) throws SQLException {
         Database known = found.get();
         return known != null ? known : of(Product.of(connection));

@@ -23,6 +23,9 @@ final class Results {
     /** The fetch size with which Connector/J streams a result. It refuses all other statements meanwhile. */
     private static final int EXCLUSIVE_STREAM = Integer.MIN_VALUE;
 
+    /** The SQLSTATE of that refusal, which has no number because it is not the server's. */
+    private static final String MISUSE = "S1000";
+
     private final Connection real;
     private final SessionNotes notes;
     private @Nullable Diagnostics kept;
@@ -38,13 +41,23 @@ final class Results {
         this.notes = notes;
     }
 
-    /** Throws the driver's refusal during a stream. For a statement of the guard, that would look like a lost connection. */
-    void requireFreeWire() throws SQLException {
+    /**
+     * Returns the error with which the driver refuses all statements during a stream, or null if it does not. For a
+     * statement of the guard, that error would look like a lost connection.
+     */
+    @Nullable
+    SQLException refusalDuringStream() throws SQLException {
         if (streaming != null && !streaming.isClosed() && streaming.getFetchSize() == EXCLUSIVE_STREAM) {
             try (Statement probe = real.createStatement()) {
                 probe.execute("DO 0");
+            } catch (SQLException e) {
+                if (!MISUSE.equals(e.getSQLState()) || e.getErrorCode() != 0) {
+                    throw e;
+                }
+                return e;
             }
         }
+        return null;
     }
 
     /** Notes a statement that needs no step after it. */

@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -22,23 +23,28 @@ final class StatementCancel {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
     private static final Duration INTERVAL = Duration.ofMillis(200);
 
+    /** The wait for the last request. A request that takes longer has met a silent network. */
+    private static final Duration LAST_REQUEST = Duration.ofSeconds(2);
+
+    private final JdbcSession session;
     private final Statement statement;
     private final Lock turn = new ReentrantLock();
 
-    // Guarded by turn
-    private boolean hasEnded;
+    private volatile boolean hasEnded;
 
-    private StatementCancel(Statement statement) {
+    private StatementCancel(JdbcSession session, Statement statement) {
+        this.session = session;
         this.statement = statement;
     }
 
     /** Runs a call of a statement, and stops it if one of the leases is lost meanwhile. */
-    static <T extends @Nullable Object> T atLoss(List<BoundLease> leases, @Nullable Statement statement, Call<T> call)
+    static <T extends @Nullable Object> T atLoss(
+            List<BoundLease> leases, JdbcSession session, @Nullable Statement statement, Call<T> call)
             throws SQLException {
         if (statement == null) {
             return ThreadLeases.<T, SQLException>shielded(null, call::run);
         }
-        StatementCancel cancel = new StatementCancel(statement);
+        StatementCancel cancel = new StatementCancel(session, statement);
         try {
             return ThreadLeases.<T, SQLException>shielded(
                     lost -> {
@@ -65,7 +71,7 @@ final class StatementCancel {
         turn.lock();
         try {
             if (!hasEnded) {
-                statement.cancel();
+                session.cancel(statement);
             }
             return !hasEnded;
         } finally {
@@ -73,12 +79,26 @@ final class StatementCancel {
         }
     }
 
+    /** The connection ends if the last request is still on its way, so that this request hits no later statement. */
     private void end() {
-        turn.lock();
-        try {
-            hasEnded = true;
-        } finally {
+        hasEnded = true;
+        if (turn.tryLock()) {
             turn.unlock();
+            return;
+        }
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            if (turn.tryLock(LAST_REQUEST.toMillis(), TimeUnit.MILLISECONDS)) {
+                turn.unlock();
+            } else {
+                session.cut();
+            }
+        } catch (InterruptedException e) {
+            wasInterrupted = true;
+            session.cut();
+        }
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
+import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.UserStatement;
@@ -31,13 +32,19 @@ final class WorkConnection extends ConnectionHandle {
             throw gate.late();
         }
         sql.forEach(gate::inspect);
+        List<BoundLease> leases = ThreadLeases.fencedBy(fence);
+        gate.waits().hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
         return StatementCancel.<@Nullable Object>atLoss(
-                ThreadLeases.fencedBy(fence),
+                leases,
+                session,
                 running,
                 () -> session.<@Nullable Object>locked(() -> {
                     Gate.Request request = gate.admit(null);
                     try {
-                        return call.run();
+                        return threadWait.<@Nullable Object>during(() -> {
+                            threadWait.watch(gate.waits());
+                            return call.run();
+                        });
                     } finally {
                         request.end();
                     }
@@ -76,6 +83,19 @@ final class WorkConnection extends ConnectionHandle {
                 throw gate.refuse(method);
             }
         };
+    }
+
+    /** The close of a stream reads its remaining rows. It can run beside another call, so it has a wait of its own. */
+    @Override
+    @Nullable
+    Object closing(Call<?> call) throws SQLException {
+        ThreadWait own = new ThreadWait();
+        return own.<@Nullable Object>during(() -> {
+            if (!gate.isRevoked()) {
+                own.watch(gate.waits());
+            }
+            return super.closing(call);
+        });
     }
 
     @Override

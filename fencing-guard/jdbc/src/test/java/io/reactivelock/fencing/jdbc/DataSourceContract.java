@@ -23,10 +23,13 @@ import io.reactivelock.fencing.r2dbc.GuardDatabase;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.RoundTrips;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.TcpFaults;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import jakarta.persistence.EntityManagerFactory;
+import java.io.InputStream;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -44,6 +47,7 @@ import java.util.concurrent.Future;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -697,5 +701,77 @@ abstract class DataSourceContract {
     private static int roundTrips(TcpProxy proxy, int enough, Runnable call) {
         return new RoundTrips(proxy)
                 .fewest(enough, () -> Mono.fromRunnable(call).subscribeOn(Schedulers.boundedElastic()));
+    }
+
+    @Test
+    @Tag("nightly")
+    void endsATransactionWhoseConnectionFallsSilent() { // G13
+        TcpProxy proxy = useProxy();
+
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        add(connection);
+                        proxy.connections().forEach(TcpFaults::swallowRequests);
+                        add(connection);
+                    }
+                }))
+                .isInstanceOfSatisfying(
+                        SQLException.class, e -> assertThat(e.getSQLState()).startsWith("08"));
+
+        blocking.runWithLock(request, lease -> new JdbcTemplate(fenced).execute(Writer.sql(resource)));
+        assertThat(amount()).isOne();
+    }
+
+    /** The lease lasts an hour, so only its loss can end the wait for the unreachable server. */
+    @Test
+    @Tag("nightly")
+    void freesAThreadWhoseLeaseIsLostOnASilentNetwork() { // W2, G13
+        TcpProxy proxy = useProxy();
+
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        add(connection);
+                        proxy.swallowRequests();
+                        proxy.whenRequestBytes(proxy.requestBytes() + 1)
+                                .subscribe(null, null, () -> lease.holdAtMostFor(Duration.ZERO));
+                        add(connection);
+                    }
+                }))
+                .isInstanceOf(LeaseLostException.class);
+        assertThat(amount()).isZero();
+    }
+
+    @Test
+    @Tag("nightly")
+    void letsAParameterArriveSlowly() throws SQLException { // G13
+        InputStream slow = new InputStream() {
+            private int left = 2;
+
+            @Override
+            public int read() {
+                Mono.delay(Duration.ofSeconds(left == 1 ? 9 : 0)).block();
+                return left-- > 0 ? 'x' : -1;
+            }
+
+            @Override
+            public int read(byte[] to, int offset, int length) {
+                int next = read();
+                to[offset] = (byte) next;
+                return next < 0 ? -1 : 1;
+            }
+        };
+
+        blocking.runWithLock(request, lease -> {
+            try (Connection connection = fenced.getConnection();
+                    PreparedStatement update = connection.prepareStatement(
+                            "UPDATE balance SET amount = length(?) WHERE resource = '" + resource + "'")) {
+                update.setBinaryStream(1, slow, 2);
+                update.executeUpdate();
+            }
+        });
+
+        assertThat(amount()).isEqualTo(2);
     }
 }

@@ -9,10 +9,14 @@ import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.jdbc.PoolOfOne.Kind;
 import io.reactivelock.fencing.r2dbc.GuardDatabase;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
+import io.reactivelock.sql.internal.OutsidePool;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
+import org.apache.commons.dbcp2.BasicDataSource;
+import org.apache.commons.dbcp2.ConnectionFactory;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
@@ -41,6 +45,35 @@ abstract class EvictionContract {
 
             assertThat(pool.ask(database.sessionId())).isNotEqualTo(severed);
             database.awaitEnded(Long.parseLong(severed));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"HIKARI", "WRAPPED_HIKARI", "TOMCAT"})
+    void connectsOutsideAnExhaustedPool(Kind kind) throws SQLException { // G13
+        try (PoolOfOne pool = PoolOfOne.of(kind, connections)) {
+            assertConnectsOutside(pool.source());
+        }
+    }
+
+    @Test
+    void connectsOutsideAnExhaustedDbcp() throws SQLException { // G13
+        try (BasicDataSource pool = new BasicDataSource() {
+            @Override
+            protected ConnectionFactory createConnectionFactory() {
+                return connections::getConnection;
+            }
+        }) {
+            pool.setMaxTotal(1);
+            assertConnectsOutside(pool);
+        }
+    }
+
+    private void assertConnectsOutside(DataSource pool) throws SQLException {
+        try (Connection only = pool.getConnection();
+                Connection outside = OutsidePool.of(pool).orElseThrow().connect()) {
+            assertThat(PoolOfOne.ask(outside, database.sessionId()))
+                    .isNotEqualTo(PoolOfOne.ask(only, database.sessionId()));
         }
     }
 

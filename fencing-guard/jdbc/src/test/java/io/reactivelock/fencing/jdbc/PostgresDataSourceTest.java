@@ -1,15 +1,20 @@
 package io.reactivelock.fencing.jdbc;
 
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.ProxyHints;
 import io.reactivelock.testservers.PgBouncer;
 import io.reactivelock.testservers.PgBouncerExtension;
 import io.reactivelock.testservers.PostgresExtension;
+import io.reactivelock.testservers.TcpFaults;
+import io.reactivelock.testservers.TcpProxy;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;
@@ -17,16 +22,22 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyManager;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import reactor.util.retry.Retry;
 
 class PostgresDataSourceTest extends DataSourceContract {
     @RegisterExtension
@@ -64,6 +75,88 @@ class PostgresDataSourceTest extends DataSourceContract {
                     new JdbcTemplate(fenced).execute("VACUUM log");
                 }))
                 .isInstanceOf(StaleTokenException.class);
+    }
+
+    /** An entry alone would pass in a read-only session, and the other role has no right to the fences. */
+    @ParameterizedTest
+    @ValueSource(strings = {"SET default_transaction_read_only = on", "SET ROLE pg_monitor"})
+    void checksMaintenanceWhateverTheSessionHasSet(String setting) throws SQLException { // W3
+        database.execute("GRANT USAGE ON SCHEMA " + shared.schema() + " TO pg_monitor");
+
+        blocking.runWithLock(request, lease -> {
+            try (Connection connection = fenced.getConnection();
+                    Statement statement = connection.createStatement()) {
+                statement.execute(setting);
+                statement.execute("VACUUM pg_catalog.pg_am");
+                overtake(lease);
+
+                assertThatThrownBy(() -> statement.execute("VACUUM pg_catalog.pg_am"))
+                        .hasCauseInstanceOf(StaleTokenException.class);
+            }
+        });
+    }
+
+    /** The earlier holder is in the middle of a COPY, where the server's idle timeout does not run. */
+    @Test
+    @Tag("full")
+    void endsAnEarlierHolderThatHasStoppedInARequest() throws SQLException { // E13
+        guard.advance(resource, Database.token(1)).block(PATIENCE);
+        JdbcFencingGuard hasty =
+                JdbcFencingGuard.create(pool, FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(200)));
+        Lease lease = locks.acquire(request).block(PATIENCE);
+        try (Connection earlier = Driver.POSTGRESQL
+                        .connections(database, database.host(), database.port(), Map.of())
+                        .getConnection();
+                Statement statement = earlier.createStatement()) {
+            earlier.setAutoCommit(false);
+            statement.execute("SELECT FROM fencing_guard WHERE resource = '" + resource + "' FOR UPDATE");
+            earlier.unwrap(PGConnection.class).getCopyAPI().copyIn("COPY log (resource) FROM STDIN");
+
+            hasty.advance(resource, lease.token())
+                    .retryWhen(Retry.indefinitely().filter(FencingGuardException.class::isInstance))
+                    .contextWrite(lease::putInto)
+                    .block(PATIENCE);
+        }
+
+        assertThat(database.highest(resource)).isEqualTo(lease.token().value());
+    }
+
+    @Test
+    void letsTheServerProbeTheHostOfAHolder() { // G13
+        String write = Writer.sql(resource) + " RETURNING current_setting('tcp_keepalives_idle')";
+
+        String idle = blocking.withLock(request, lease -> new JdbcTemplate(fenced).queryForObject(write, String.class));
+
+        assertThat(Integer.parseInt(idle)).isLessThanOrEqualTo(30);
+    }
+
+    @Test
+    @Tag("nightly")
+    @ExtendWith(PgBouncerExtension.class)
+    void tellsASlowStatementFromADeadConnectionBehindAPooler() throws SQLException { // G13
+        try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), shared.schema(), "transaction");
+                TcpProxy proxy = TcpProxy.to("127.0.0.1", bouncer.port())) {
+            DataSource pooled = JdbcFencingGuard.create(new DriverManagerDataSource(
+                            "jdbc:postgresql://127.0.0.1:" + proxy.port() + "/"
+                                    + SERVER.server().database() + "?prepareThreshold=0",
+                            SERVER.server().username(),
+                            SERVER.server().password()))
+                    .dataSource();
+
+            blocking.runWithLock(request, lease -> {
+                try (Connection connection = pooled.getConnection();
+                        Statement statement = connection.createStatement()) {
+                    connection.setAutoCommit(false);
+                    statement.execute(database.sleep(9));
+                    proxy.connections().forEach(TcpFaults::swallowRequests);
+
+                    assertThatThrownBy(() -> add(connection))
+                            .isInstanceOfSatisfying(
+                                    SQLException.class,
+                                    e -> assertThat(e.getSQLState()).startsWith("08"));
+                }
+            });
+        }
     }
 
     @Test

@@ -46,6 +46,19 @@ public final class OperatorCalls {
     private OperatorCalls() {}
 
     /**
+     * Returns the call that ends an earlier holder's session, if it has locked the fence and has stopped in the middle of
+     * a request or a reply. Only a holder whose lease is valid may send it.
+     *
+     * @param resource the resource
+     * @param token the token of the valid lease
+     * @return the call, to send in auto-commit; a warning names the ended session
+     */
+    public static FenceCall endStuck(String resource, FencingToken token) {
+        return new FenceCall(
+                "search for a stuck holder", FenceFunction.END_STUCK.call(), 0, List.of(resource, token.value()));
+    }
+
+    /**
      * Returns the call that rejects all tokens up to a value.
      *
      * @param resource the resource to protect

@@ -9,13 +9,11 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
-import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -49,6 +47,7 @@ public final class ApplicationTransaction<C> {
     private final SessionNotes notes;
     private final Link<C> link;
     private final Entries entries;
+    private final Successors successors;
     private final String what;
     private final Mono<StaleTokenException> successor =
             Mono.defer(this::findSuccessor).cache();
@@ -60,9 +59,10 @@ public final class ApplicationTransaction<C> {
         this.runner = chain.guard().runner();
         this.notes = notes;
         this.what = "transaction under lock '" + excerpt(chain.tokens().firstKey()) + "'";
-        this.link = runner.ofCaller(connection);
+        this.link = runner.ofApplication(connection, notes, chain.context());
         this.gate = newGate(UserStatement.NONE);
         this.entries = chain.guard().fences().entries(link, what, chain.tokens(), notes);
+        this.successors = new Successors(chain.tokens(), entries);
     }
 
     private static long now() {
@@ -76,7 +76,7 @@ public final class ApplicationTransaction<C> {
 
     /** Returns a gate for the requests of one statement, so that {@link #after} can wait for exactly those. */
     public Gate newGate(UserStatement statement) {
-        Gate created = new Gate(what, link.session(), false);
+        Gate created = new Gate(what, link.session(), link.waits(), false);
         created.explainWith(error -> explain(statement, error));
         return created;
     }
@@ -95,7 +95,7 @@ public final class ApplicationTransaction<C> {
     }
 
     public boolean isUnusable() {
-        return link.isUnusable();
+        return link.isUnusable() || link.waits().isGivenUp();
     }
 
     /** Notes that the session could not be restored, so that the guard sends nothing more. */
@@ -144,7 +144,7 @@ public final class ApplicationTransaction<C> {
 
     /** Runs the application's begin. A refusal surfaces at the first statement, where frameworks do not wrap it. */
     public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
-        return own(Mono.defer(() -> entries.begin(ofDriver, beginning)))
+        return own(Mono.defer(() -> entries.begin(link.waits().during(ofDriver), beginning)))
                 .doOnError(FencingException.class, gate::doom)
                 .onErrorComplete(FencingException.class)
                 .doOnSuccess(begun -> lastUse = now());
@@ -164,6 +164,7 @@ public final class ApplicationTransaction<C> {
         Mono<Void> reported = advance;
         for (Map.Entry<String, FencingToken> one : due.entrySet()) {
             reported = chain.guard().advanced(reported, one.getKey(), one.getValue());
+            reported = chain.guard().unblocking(reported, one.getKey(), one.getValue());
         }
         return reported;
     }
@@ -191,7 +192,7 @@ public final class ApplicationTransaction<C> {
         if (statement.isPlain()) {
             step = entries.advance(due);
         } else if (isMaintenance(statement)) {
-            step = entries.advance(due).then(Mono.defer(entries::check));
+            step = entries.beforeMaintenance(due);
         } else {
             step = entries.beforeAlone(statement, due, stopAutoCommit);
         }
@@ -278,9 +279,9 @@ public final class ApplicationTransaction<C> {
         return own(gate.close()
                 .then(unlessDoomed())
                 .then(Mono.defer(this::requireSession))
-                .then(Mono.defer(() -> entries.commit(ofDriver)))
+                .then(Mono.defer(() -> entries.commit(link.waits().during(ofDriver))))
                 .onErrorResume(error -> rollBack(rollbackOfDriver)
-                        .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : compare(link)))
+                        .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : successors.compare(link)))
                         // above READ COMMITTED, a changed fence first shows as a conflict
                         .onErrorComplete(e -> !(e instanceof StaleTokenException) || isMaybeCommitted(error))
                         .then(Mono.error(error))));
@@ -330,36 +331,11 @@ public final class ApplicationTransaction<C> {
         });
     }
 
-    /** Asks over another connection. Without an answer, the caller reports the lost connection instead. */
     private Mono<StaleTokenException> findSuccessor() {
-        return own(link.beside()
-                        .lend(second -> {
-                            second.qualifyWith(notes.schema());
-                            return compare(second).onErrorComplete(e -> second.isCancelled());
-                        })
-                        .timeout(runner.options().lockTimeout())
-                        .onErrorComplete(e -> !(e instanceof StaleTokenException)))
+        return own(successors.compareBeside(
+                        link, notes.schema(), runner.options().lockTimeout()))
                 .cast(StaleTokenException.class)
                 .onErrorResume(StaleTokenException.class, Mono::just);
-    }
-
-    /** Compares the tokens without a lock. */
-    private Mono<Void> compare(Link<?> over) {
-        return Flux.fromIterable(chain.tokens().entrySet())
-                .concatMap(one -> over.row(entries.highestToken(one.getKey()))
-                        .doOnNext(reply -> requireHighest(one.getKey(), one.getValue(), reply.text())))
-                .then();
-    }
-
-    private static void requireHighest(String resource, FencingToken own, String reply) {
-        FencingToken highest = OperatorCalls.token(reply).orElse(null);
-        if (highest == null || highest.value() < own.value()) {
-            String message = "resource '" + excerpt(resource) + "' has lost its advance to token " + own.value();
-            throw new FencingGuardException(Kind.PERMANENT, message + ": acquire the lock again", null);
-        }
-        if (highest.value() > own.value() || !highest.holder().equals(own.holder())) {
-            throw new StaleTokenException(resource, own.value(), highest.value(), null);
-        }
     }
 
     /** Translates the error of a commit if its connection has ended, so that an unknown outcome shows. */
@@ -386,7 +362,9 @@ public final class ApplicationTransaction<C> {
     /** Revokes the gate, waits for the running requests, and rolls back. After an error, the connection is unusable. */
     public Mono<Void> rollBack(Mono<Void> ofDriver) {
         return link.limit(gate.close())
-                .then(Mono.defer(() -> link.isUnusable() ? Mono.empty() : link.limit(entries.rollBack(ofDriver))))
+                .then(Mono.defer(() -> link.isUnusable()
+                        ? Mono.empty()
+                        : link.limit(entries.rollBack(link.waits().during(ofDriver)))))
                 .doOnError(e -> link.markUnusable())
                 // The server has rolled back with the session, and Spring would report this error instead of the cause.
                 .onErrorComplete(runner.dialect()::isLost);

@@ -5,16 +5,20 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.sql.internal.Doubts;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.NoConnectionException;
 import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /**
  * Runs each call of a guard or a tool on a borrowed connection, and returns that connection before the result.
@@ -33,6 +37,7 @@ import reactor.util.context.Context;
  * commit     server's error                translated                  rolled back, reused
  * commit     lost, or no reply             unknown                     closed
  * commit     the subscriber cancels        none                        the commit goes on
+ * any        the watch gives up            as for a lost connection    reset; its session is ended
  * any        no reply                      see above                   statement interrupted, closed
  * rollback   fails                         the first error             closed
  * any        the server is read-only       transient                   closed
@@ -52,6 +57,7 @@ public final class CallRunner<C> {
     private final FencedLeases<C> fenced;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
+    private final Watch watch;
     private final Lender<Link<C>> lender;
 
     public CallRunner(SqlPool<C> pool, FencingGuardOptions options) {
@@ -67,7 +73,33 @@ public final class CallRunner<C> {
         this.options = Objects.requireNonNull(options, "options");
         this.dialect = pool.dialect(options);
         this.timeouts = new ReplyTimeouts(options.replyTimeout());
-        this.lender = new Lender<>(pool.borrow().map(this::link), timeouts);
+        this.watch = new Watch(pool, dialect, options.replyTimeout(), new Doubts(this::test));
+        this.lender = new Lender<>(Mono.deferContextual(this::borrowLink), timeouts);
+    }
+
+    /** A holder waits for an unreachable server only for the time of its lease, because it keeps others waiting. */
+    private Mono<Link<C>> borrowLink(ContextView context) {
+        Supplier<Duration> lease = Leases.innermost(context);
+        Mono<SqlSession<C>> session = pool.borrow();
+        if (lease != null) {
+            Mono<SqlSession<C>> request = session.cache();
+            session = watch.limit(request, lease)
+                    .doOnError(e -> request.onErrorComplete()
+                            .subscribe(late -> late.close(false, Context.of(context), () -> {})));
+        }
+        return session.map(lent -> {
+            Waits waits = watch.on(lent);
+            waits.under(lease);
+            return link(lent, waits);
+        });
+    }
+
+    private Mono<?> test(Runnable hasBorrowed) {
+        return lender.lend(link -> link.send("SELECT 1").doFirst(hasBorrowed));
+    }
+
+    public Watch watch() {
+        return watch;
     }
 
     public FencingGuardOptions options() {
@@ -147,12 +179,21 @@ public final class CallRunner<C> {
         return link;
     }
 
+    /** The guard does not see the caller's other requests, which a statement can queue behind, so it is not watched. */
     Link<C> ofCaller(C connection) {
-        return link(pool.ofCaller(connection));
+        return link(pool.ofCaller(connection), Waits.unwatched());
     }
 
-    private Link<C> link(SqlSession<C> session) {
-        Link<C> link = new Link<>(session, dialect, timeouts);
+    /** Returns a link to a connection whose wrapper shows all requests to the watch. */
+    Link<C> ofApplication(C connection, SessionNotes notes, ContextView context) {
+        SqlSession<C> session = pool.ofCaller(connection);
+        Waits waits = Objects.requireNonNullElseGet(notes.waits(), () -> notes.keep(watch.on(session)));
+        waits.under(Leases.innermost(context));
+        return link(session, waits);
+    }
+
+    private Link<C> link(SqlSession<C> session, Waits waits) {
+        Link<C> link = new Link<>(session, dialect, timeouts, waits);
         link.qualifyWith(fenced.schemas().of(session));
         return link;
     }

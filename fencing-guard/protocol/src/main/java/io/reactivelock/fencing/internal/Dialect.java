@@ -31,6 +31,8 @@ public interface Dialect {
      */
     Mono<Void> interrupt(Link<?> link, boolean isLast);
 
+    Lookout lookout();
+
     /** Tells whether a statement found a transaction that the guard did not begin. */
     boolean isForeignTransaction(Throwable error);
 

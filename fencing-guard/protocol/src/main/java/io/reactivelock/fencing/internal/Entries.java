@@ -49,6 +49,11 @@ public interface Entries {
      */
     Mono<Void> beforeAlone(UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit);
 
+    /** Advances the fences that are due, and checks the leases in a transaction that ends at once. */
+    default Mono<Void> beforeMaintenance(SortedMap<String, FencingToken> due) {
+        return advance(due).then(Mono.defer(this::check));
+    }
+
     /**
      * Prepares a statement inside a transaction.
      *

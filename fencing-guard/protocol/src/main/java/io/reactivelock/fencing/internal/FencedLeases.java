@@ -4,11 +4,13 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -90,6 +92,12 @@ public final class FencedLeases<C> {
 
         public ReplyTimeouts timeouts() {
             return guard.runner().timeouts();
+        }
+
+        /** Fails a request for a connection if the server stays unreachable for the time of a lease. */
+        public <T> Mono<T> limit(Mono<T> borrow) {
+            Supplier<Duration> lease = Leases.innermost(context);
+            return lease == null ? borrow : guard.runner().watch().limit(borrow, lease);
         }
 
         /** Tells whether one of the leases was released or lost. */

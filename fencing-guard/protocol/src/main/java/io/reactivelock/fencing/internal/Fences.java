@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
 import java.util.SortedMap;
@@ -35,6 +36,12 @@ public interface Fences {
     Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress);
 
     Mono<Void> advance(RowFence rows, String key, FencingToken token);
+
+    /**
+     * Starts to end an earlier holder's session that has stopped in the middle of a request or a reply, if the error is a
+     * lock timeout. Only a database whose own limits miss that state needs this.
+     */
+    default void endStuckHolder(String resource, FencingToken token, FencingGuardException error) {}
 
     Call<Boolean> fenceOff(String resource, long upTo);
 

@@ -19,6 +19,7 @@ public final class Gate {
 
     private final String what;
     private final SqlSession<?> session;
+    private final Waits waits;
     private final boolean needsTransaction;
     private final Sinks.Empty<Void> revocation = Sinks.unsafe().empty();
     private final Sinks.Empty<Void> quiet = Sinks.unsafe().empty();
@@ -33,7 +34,8 @@ public final class Gate {
     /**
      * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
      */
-    Gate(String what, SqlSession<?> session, boolean needsTransaction) {
+    Gate(String what, SqlSession<?> session, Waits waits, boolean needsTransaction) {
+        this.waits = waits;
         this.what = what;
         this.session = session;
         this.needsTransaction = needsTransaction;
@@ -42,12 +44,25 @@ public final class Gate {
     /** A request that may still be on its way to the server. */
     public final class Request {
         private boolean hasEnded;
+        private Waits.@Nullable Wait wait;
+
+        /** Puts this request under the watch until its end. */
+        public Request watched(Waits.Wait state) {
+            synchronized (Gate.this) {
+                wait = state;
+                waits.begin(state);
+            }
+            return this;
+        }
 
         /** Records that the driver sends nothing more for this request. Further calls do nothing. */
         public void end() {
             boolean wasLast;
             synchronized (Gate.this) {
                 wasLast = !hasEnded && --running == 0 && isRevoked;
+                if (!hasEnded && wait != null) {
+                    waits.end(wait);
+                }
                 hasEnded = true;
             }
             if (wasLast) {
@@ -73,6 +88,11 @@ public final class Gate {
             }
         }
         throw isLate ? late() : misused("the work ended the transaction itself, so its later statements are refused");
+    }
+
+    /** Returns the waits of this gate's connection. */
+    public Waits waits() {
+        return waits;
     }
 
     /** Refuses a method that begins or ends a transaction. The call then fails, even if the work drops this error. */

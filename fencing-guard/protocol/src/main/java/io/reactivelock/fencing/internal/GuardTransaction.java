@@ -149,7 +149,7 @@ public final class GuardTransaction<C> {
 
     /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
     <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
-        Gate gate = new Gate(form.what(), link.session(), true);
+        Gate gate = new Gate(form.what(), link.session(), link.waits(), true);
         this.gate = gate;
         if (refusesEndings) {
             gate.refuseTexts(dialect::endsTransaction);
@@ -186,7 +186,8 @@ public final class GuardTransaction<C> {
     }
 
     private Mono<?> commit() {
-        Mono<Boolean> isConnected = interrupts.end().then(link.session().isConnected());
+        Mono<Boolean> isConnected =
+                interrupts.end().then(link.waits().during(link.session().isConnected()));
         return isConnected.flatMap(connected -> {
             if (link.isCancelled()) {
                 return link.unlessCancelled(Mono.never());

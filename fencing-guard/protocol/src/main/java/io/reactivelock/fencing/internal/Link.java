@@ -22,6 +22,7 @@ public final class Link<C> extends Borrowed {
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
+    private final Waits waits;
     private volatile @Nullable String schema;
     private volatile boolean lacksGuard;
     private volatile @Nullable String pinnedSession;
@@ -30,7 +31,13 @@ public final class Link<C> extends Borrowed {
     private volatile boolean isSilent;
     private volatile boolean isCommitting;
 
+    /** Creates a link that only the timeouts limit. */
     Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts) {
+        this(session, dialect, timeouts, Waits.unwatched());
+    }
+
+    Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts, Waits waits) {
+        this.waits = waits;
         this.session = session;
         this.dialect = dialect;
         this.timeouts = timeouts;
@@ -49,6 +56,10 @@ public final class Link<C> extends Borrowed {
         return session;
     }
 
+    Waits waits() {
+        return waits;
+    }
+
     public Mono<Reply> send(Sql statement) {
         return limit(request(statement));
     }
@@ -59,7 +70,7 @@ public final class Link<C> extends Borrowed {
     }
 
     private Mono<Reply> request(Sql statement) {
-        return Mono.defer(() -> {
+        return waits.during(Mono.defer(() -> {
                     String known = schema;
                     return session.send(
                             known == null
@@ -68,7 +79,7 @@ public final class Link<C> extends Borrowed {
                                             dialect.qualified(statement.text(), known),
                                             statement.values(),
                                             statement.isOfUser()));
-                })
+                }))
                 .doOnNext(dialect::heard);
     }
 
@@ -96,7 +107,7 @@ public final class Link<C> extends Borrowed {
     }
 
     public Mono<Reply> sendAll(List<String> statements) {
-        return limit(session.sendAll(statements));
+        return limit(waits.during(session.sendAll(statements)));
     }
 
     /** Sends a call that replies with one row. A reply without its row confirms nothing, so it counts as lost. */
@@ -136,7 +147,7 @@ public final class Link<C> extends Borrowed {
 
     /** Tells whether the call has met a dead connection, and can start again on another. (A13) */
     boolean isToRepeat() {
-        return isRepeatable && isLost && !isSilent && !isCancelled();
+        return isRepeatable && isLost && !isSilent && !waits.isUnreachable() && !isCancelled();
     }
 
     void committing() {
@@ -173,7 +184,7 @@ public final class Link<C> extends Borrowed {
         if (isSilent) {
             Lender.briefly(interrupt(true)).subscribe(null, null, () -> session.close(true, context, then));
         } else {
-            session.close(isUnusable(), context, then);
+            session.close(isUnusable() || waits.isGivenUp(), context, then);
         }
     }
 }

@@ -8,10 +8,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SessionNotes {
     private volatile @Nullable String schema;
+    private volatile @Nullable Waits waits;
     private volatile boolean mayHaveLeftSchema;
     private volatile boolean hasPendingMode;
     private volatile boolean hasLostCounts;
     private volatile boolean isExposed;
+
+    /** Returns the waits that all transactions of the connection share, or null before its first call under a lease. */
+    public @Nullable Waits waits() {
+        return waits;
+    }
+
+    public Waits keep(Waits created) {
+        waits = created;
+        return created;
+    }
 
     /** Notes a statement that the application is about to send. */
     public void sending(UserStatement statement) {

@@ -1,11 +1,13 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -13,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
@@ -46,6 +49,7 @@ public final class SqlGuard<C> {
     private final Object database;
     private final CallRunner<C> runner;
     private final Fences fences;
+    private final Leases leases;
     private final GuardObservation observation;
 
     /**
@@ -56,6 +60,7 @@ public final class SqlGuard<C> {
     public SqlGuard(Object database, CallRunner<C> runner, Leases leases) {
         this.database = database;
         this.runner = runner;
+        this.leases = leases;
         this.fences = runner.dialect().fences(runner, leases);
         this.observation = GuardObservation.of(runner.options());
     }
@@ -84,7 +89,7 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
-        Mono<Void> advance = advanced(outside(resource, call.what(), call.result()), resource, token);
+        Mono<Void> advance = advanced(outside(resource, token, call.what(), call.result()), resource, token);
         return runner.fenced().isUsed() ? advance.doOnSuccess(done -> fenced(resource, token)) : advance;
     }
 
@@ -161,7 +166,7 @@ public final class SqlGuard<C> {
             FencingToken token,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         Function<C, Publisher<T>> marked = new NestedWriteCheck(database, resource).mark(work);
-        return outside(resource, form.what(), runner.run(form, transaction -> {
+        return outside(resource, token, form.what(), runner.run(form, transaction -> {
             transaction.holds(token);
             return transaction.lend(marked);
         }));
@@ -174,7 +179,7 @@ public final class SqlGuard<C> {
 
     public Update update(String resource, FencingToken token, String sql) {
         Update update = fences.update(resource, token, sql);
-        return update.then(rows -> outside(resource, update.what(), rows));
+        return update.then(rows -> outside(resource, token, update.what(), rows));
     }
 
     public Update update(RowFence rows, String key, FencingToken token, String sql) {
@@ -206,6 +211,23 @@ public final class SqlGuard<C> {
 
     private Link<C> callers(C connection) {
         return runner.ofCaller(Objects.requireNonNull(connection, "connection"));
+    }
+
+    private <T> Mono<T> outside(String resource, FencingToken token, String what, Mono<T> call) {
+        return outside(resource, what, leases.under(token, unblocking(call, resource, token)));
+    }
+
+    /** Frees the fence for the next attempt, if a holder with a valid lease has waited for it in vain. (E13) */
+    <T> Mono<T> unblocking(Mono<T> call, String resource, FencingToken token) {
+        return call.onErrorResume(
+                FencingGuardException.class,
+                error -> Mono.deferContextual(context -> {
+                    Supplier<Duration> lease = leases.remaining(context, token);
+                    if (lease != null && !lease.get().isZero()) {
+                        fences.endStuckHolder(resource, token, error);
+                    }
+                    return Mono.error(error);
+                }));
     }
 
     private <T> Mono<T> outside(String resource, String what, Mono<T> call) {

@@ -9,7 +9,7 @@ import reactor.util.context.Context;
  *
  * @param <C> the driver's type of a connection
  */
-public interface SqlSession<C> {
+public interface SqlSession<C> extends Line {
     /** A driver's knowledge of the server's transaction. */
     enum State {
         /** A transaction is open, or the next statement would open one. */
@@ -43,14 +43,6 @@ public interface SqlSession<C> {
     /** Tells whether the session is gone, after an error that the dialect takes for the loss of its connection. */
     default Mono<Boolean> hasEnded() {
         return Mono.just(true);
-    }
-
-    /** Returns an object that stays the same for each borrower of this connection. */
-    Object identity();
-
-    /** Returns the session id in the server's greeting, or -1 if the driver does not keep it. */
-    default long greetedId() {
-        return -1;
     }
 
     /** Returns the connection for a user's work. Each of its requests must pass the gate. */

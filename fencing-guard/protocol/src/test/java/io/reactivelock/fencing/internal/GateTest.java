@@ -18,7 +18,7 @@ class GateTest {
         try {
             SqlSession<?> unused = (SqlSession<?>) Proxy.newProxyInstance(
                     Gate.class.getClassLoader(), new Class<?>[] {SqlSession.class}, (self, method, values) -> null);
-            Gate gate = new Gate("write to resource 'order:7'", unused, false);
+            Gate gate = new Gate("write to resource 'order:7'", unused, Waits.unwatched(), false);
             gate.revoke();
 
             assertThatExceptionOfType(FencingGuardException.class).isThrownBy(() -> gate.admit(null));

@@ -93,6 +93,13 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    class Silences extends SilenceContract<MySqlGuardDatabase> {
+        Silences() {
+            super(pair());
+        }
+    }
+
+    @Nested
     class Faults extends FaultsContract.OnMySql {
         Faults() {
             super(pair());

@@ -3,6 +3,7 @@ package io.reactivelock.pgguard.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.Handle;
+import io.reactivelock.fencing.internal.Waits;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -64,7 +65,7 @@ public final class ClientHandle extends Handle {
         }
         Gate.Request request;
         try {
-            request = gate.admit(null);
+            request = gate.admit(null).watched(Waits.FOR_SERVER);
         } catch (FencingGuardException refusal) {
             return Future.failedFuture(refusal);
         }

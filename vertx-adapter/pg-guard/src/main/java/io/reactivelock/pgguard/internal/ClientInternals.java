@@ -5,6 +5,8 @@ import io.netty.channel.ChannelPipeline;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
 import io.vertx.sqlclient.Pool;
+import io.vertx.sqlclient.PoolOptions;
+import io.vertx.sqlclient.SqlConnectOptions;
 import io.vertx.sqlclient.SqlConnection;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * Facts and actions for which the SQL client has no public method. Reflection is needed because Vert.x 5.0 and 5.1
@@ -105,6 +108,19 @@ public final class ClientInternals {
                     method(socket.getReturnType(), "channelHandlerContext").invoke(socket.invoke(session));
             return Optional.of(((ChannelHandlerContext) handlers).pipeline());
         } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns a factory of pools with one connection like a {@link #session}, if the client shows its options. */
+    static Optional<Supplier<Pool>> twinPool(Object session) {
+        try {
+            Field field = session.getClass().getDeclaredField("connectOptions");
+            field.setAccessible(true);
+            SqlConnectOptions options = (SqlConnectOptions) field.get(session);
+            Context loop = (Context) method(session.getClass(), "context").invoke(session);
+            return Optional.of(() -> Pool.pool(loop.owner(), options, new PoolOptions().setMaxSize(1)));
+        } catch (ReflectiveOperationException | InaccessibleObjectException | ClassCastException hidden) {
             return Optional.empty();
         }
     }

@@ -16,17 +16,34 @@ import io.vertx.sqlclient.SqlConnection;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** A pool of the Vert.x SQL client as a source of sessions. */
-public record ClientPool(Pool pool, boolean isMySql) implements SqlPool<SqlConnection> {
+public final class ClientPool implements SqlPool<SqlConnection> {
     /** Message prefixes for a statement on a closed connection. The client has no exception type for this case. */
     private static final List<String> ENDED = List.of("Connection is not active now", "Pending requests failed");
 
-    public ClientPool {
-        Objects.requireNonNull(pool, "pool");
+    private final Pool pool;
+    private final boolean isMySql;
+
+    /** The latest borrowed session, whose address and login lead to a connection outside the pool. */
+    private volatile @Nullable Object latest;
+
+    public ClientPool(Pool pool, boolean isMySql) {
+        this.pool = Objects.requireNonNull(pool, "pool");
+        this.isMySql = isMySql;
+    }
+
+    public Pool pool() {
+        return pool;
+    }
+
+    public boolean isMySql() {
+        return isMySql;
     }
 
     @Override
@@ -42,7 +59,36 @@ public record ClientPool(Pool pool, boolean isMySql) implements SqlPool<SqlConne
     }
 
     private ClientSession borrowed(SqlConnection connection) {
-        return (isMySql ? new ClientSession(this, connection) : new PgSession(this, connection)).listen();
+        ClientSession session = (isMySql ? new ClientSession(this, connection) : new PgSession(this, connection));
+        latest = session.identity();
+        return session.listen();
+    }
+
+    /** A pool of its own opens the connection, because all of the application's may be waiting. */
+    @Override
+    public Mono<SqlSession<SqlConnection>> beside() {
+        return Mono.defer(() -> twin().map(create -> {
+                    Pool own = create.get();
+                    return new ClientPool(own, isMySql)
+                            .borrow()
+                            .doOnError(e -> own.close())
+                            .doOnNext(session -> ((ClientSession) session).closeWith(own));
+                })
+                .orElseGet(this::borrow));
+    }
+
+    private Optional<Supplier<Pool>> twin() {
+        return Optional.ofNullable(latest).flatMap(ClientInternals::twinPool);
+    }
+
+    @Override
+    public boolean bypassesPool() {
+        return twin().isPresent();
+    }
+
+    @Override
+    public boolean mayRoute() {
+        return !pool.getClass().getName().startsWith("io.vertx.");
     }
 
     @Override

@@ -4,17 +4,21 @@ import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.sql.internal.NettyWire;
+import io.reactivelock.sql.internal.Wire;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.sqlclient.DatabaseException;
+import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.Row;
 import io.vertx.sqlclient.RowSet;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Tuple;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -27,6 +31,7 @@ class ClientSession implements SqlSession<SqlConnection> {
     private final Promise<Void> ended = Promise.promise();
     private volatile @Nullable Throwable closeReason;
     private volatile boolean isSevered;
+    private volatile @Nullable Pool ownPool;
 
     ClientSession(ClientPool pool, SqlConnection connection) {
         this.pool = pool;
@@ -112,6 +117,26 @@ class ClientSession implements SqlSession<SqlConnection> {
     }
 
     @Override
+    public long greetedId() {
+        return -1;
+    }
+
+    @Override
+    public Optional<Wire> wire() {
+        return ClientInternals.pipeline(identity).map(handlers -> NettyWire.of(handlers.channel()));
+    }
+
+    @Override
+    public void abort() {
+        sever();
+    }
+
+    /** Closes a pool together with this session, which is its only one. */
+    void closeWith(Pool own) {
+        ownPool = own;
+    }
+
+    @Override
     public SqlConnection handle(Gate gate) {
         return ClientHandle.of(connection, gate);
     }
@@ -130,7 +155,14 @@ class ClientSession implements SqlSession<SqlConnection> {
     /** A severed connection returns only after the pool has seen it close, so that it is not reused. */
     @Override
     public void close(boolean isUnusable, Context context, Runnable then) {
-        if (isUnusable || isSevered) {
+        Pool own = ownPool;
+        if (own != null) {
+            if (isUnusable) {
+                cut();
+            }
+            own.close();
+            then.run();
+        } else if (isUnusable || isSevered) {
             sever();
             ended.future().onSuccess(nothing -> ClientInternals.afterEviction(connection, connection::close));
             then.run();

@@ -7,13 +7,19 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.sqlclient.RowStream;
 import io.vertx.sqlclient.desc.RowDescriptor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Operators;
 
 /** A stream of rows in a user's work. It fetches by itself, so it is one request, which the end of the work closes. */
 final class GatedRowStream<T> implements RowStream<T> {
     private final RowStream<T> rows;
     private final Gate gate;
+
+    /** The rows that the reader has asked for. A stream without any does not wait for the server. */
+    private final AtomicLong demand = new AtomicLong(Long.MAX_VALUE);
+
     private volatile @Nullable Handler<Throwable> onError;
     private volatile @Nullable Handler<Void> onEnd;
 
@@ -37,13 +43,19 @@ final class GatedRowStream<T> implements RowStream<T> {
             close();
         } else if (reading.get() == null) {
             try {
-                reading.set(gate.admit(null));
+                reading.set(gate.admit(null).watched(() -> demand.get() > 0));
             } catch (FencingGuardException refused) {
                 refusal = refused;
                 return exceptionHandler(onError);
             }
         }
-        rows.handler(handler);
+        rows.handler(
+                handler == null
+                        ? null
+                        : row -> {
+                            demand.decrementAndGet();
+                            handler.handle(row);
+                        });
         gate.whenRevoked(this::stop);
         return this;
     }
@@ -97,6 +109,7 @@ final class GatedRowStream<T> implements RowStream<T> {
 
     @Override
     public RowStream<T> pause() {
+        demand.set(0);
         rows.pause();
         return this;
     }
@@ -108,6 +121,7 @@ final class GatedRowStream<T> implements RowStream<T> {
 
     @Override
     public RowStream<T> fetch(long amount) {
+        demand.updateAndGet(open -> Operators.addCap(Math.max(0, open), Math.max(0, amount)));
         rows.fetch(amount);
         return this;
     }

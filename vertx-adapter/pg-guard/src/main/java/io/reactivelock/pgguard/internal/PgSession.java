@@ -49,6 +49,11 @@ final class PgSession extends ClientSession {
     }
 
     @Override
+    public long greetedId() {
+        return connection() instanceof PgConnection pg ? pg.processId() : -1;
+    }
+
+    @Override
     public Mono<Void> interrupt() {
         wasInterrupted = true;
         return connection() instanceof PgConnection pg ? Futures.toMono(pg.cancelRequest()) : Mono.empty();

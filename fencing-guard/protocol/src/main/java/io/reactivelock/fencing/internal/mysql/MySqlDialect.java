@@ -10,6 +10,7 @@ import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Lookout;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
@@ -94,6 +95,11 @@ public final class MySqlDialect implements Dialect {
         return interrupts
                 .take(link.beside().lend(second -> request.apply(second).onErrorComplete(e -> second.isCancelled())))
                 .then();
+    }
+
+    @Override
+    public Lookout lookout() {
+        return new MySqlLookout(errors);
     }
 
     /** A session with {@code autocommit = 0} has it on for the call. */

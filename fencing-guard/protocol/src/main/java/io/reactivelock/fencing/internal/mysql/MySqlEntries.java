@@ -21,6 +21,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * The entries on MySQL and MariaDB. An entry only shows the session to the next holder and to enforced tables. The check
@@ -30,6 +32,8 @@ import reactor.core.publisher.Mono;
  * off from the entry to the end, so that these statements wait for a check too.
  */
 final class MySqlEntries implements Entries {
+
+    private static final Logger LOG = Loggers.getLogger(MySqlEntries.class);
 
     private static final String OWN_CHECK = "SAVEPOINT reactive_lock_checked";
     private static final Pattern PLACE = Pattern.compile("lease (\\d+): the token is stale");
@@ -161,10 +165,7 @@ final class MySqlEntries implements Entries {
             // This BEGIN has nothing to commit, and a check would use up the mode that is meant for it.
             return step.apply(open(new TreeMap<>()));
         }
-        if (!enters
-                && !mayCommit(statement)
-                && !statement.worksAfterEnd()
-                && !fences.releasedTriggers().concern(statement, hasPassedRow)) {
+        if (!enters && !needsHold(statement) && !fences.releasedTriggers().concern(statement, hasPassedRow)) {
             return Mono.empty();
         }
         return step.apply(
@@ -179,9 +180,14 @@ final class MySqlEntries implements Entries {
                 || statement.has(StatementKind.BEGIN);
     }
 
+    /** A text that writes and rolls back needs the check's savepoint, which shows after a failure how far it has run. */
+    private boolean needsHold(UserStatement statement) {
+        return mayCommit(statement) || (statement.ends() && statement.mayWrite());
+    }
+
     /** Checks ahead of a statement that may commit, or that a released trigger would reject. */
     private Mono<Void> hold(UserStatement statement) {
-        if (mayCommit(statement) || statement.worksAfterEnd()) {
+        if (needsHold(statement)) {
             return hold(statement.mayWrite() ? "statement" : "check")
                     .onErrorMap(this::ofCheck)
                     .then();
@@ -227,7 +233,8 @@ final class MySqlEntries implements Entries {
         }
         if (hasFailed && statement.boundary() != null) {
             // The text may have stopped anywhere, and the application has no confirmation of any of its writes.
-            return Mono.just(isHidden ? Sequel.LEAVE : Sequel.STAY);
+            boolean mayHaveEnded = endsInAutoCommit() && statement.mayWrite() && !statement.has(StatementKind.BEGIN);
+            return mayHaveEnded ? unlessEnded() : Mono.just(isHidden ? Sequel.LEAVE : Sequel.STAY);
         }
         isHidden = false;
         if (statement.opens()) {
@@ -241,7 +248,11 @@ final class MySqlEntries implements Entries {
             }
             return Mono.just(endsInAutoCommit() ? Sequel.COMMIT : Sequel.STAY);
         }
-        // If the statement has committed, the bare session is in auto-commit again. An own check fails the next commit.
+        return unlessEnded();
+    }
+
+    /** If the statement has committed, the bare session is in auto-commit again. An own check fails the next commit. */
+    private Mono<Sequel> unlessEnded() {
         notes.loseCounts();
         return hasOwnCheck
                 ? Mono.just(Sequel.STAY)
@@ -306,12 +317,17 @@ final class MySqlEntries implements Entries {
         // A driver skips its own commit unless a transaction is open, so it gets an empty one.
         String purpose = needsDriver && hasEntered ? "restart" : "commit";
         // A failure of that step does not undo the commit.
-        Mono<Void> after = needsDriver ? ofDriver.doOnError(e -> link.markUnusable()) : Mono.empty();
+        Mono<Void> after = needsDriver ? ofDriver.doOnError(this::evict) : Mono.empty();
         return isStillChecked
                 .then(Mono.defer(() -> link.withRow(hold(purpose))))
                 .onErrorMap(this::ofCommit)
                 .then(after.onErrorComplete())
                 .doOnSuccess(committed -> forget());
+    }
+
+    private void evict(Throwable error) {
+        LOG.warn("The driver has failed after a confirmed commit, so its connection is closed", error);
+        link.markUnusable();
     }
 
     /** A driver skips its own rollback if the last reply has reported no transaction, so the procedure rolls back. */

@@ -9,6 +9,7 @@ import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Lookout;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sql;
@@ -146,6 +147,11 @@ public final class PostgresDialect implements Dialect {
     @Override
     public Mono<Void> interrupt(Link<?> link, boolean isLast) {
         return link.isCommitting() ? Mono.empty() : link.session().interrupt();
+    }
+
+    @Override
+    public Lookout lookout() {
+        return PostgresLookout.INSTANCE;
     }
 
     /** The server only warns, see {@link #begin}. */

@@ -134,6 +134,14 @@ final class PostgresEntries implements Entries {
         });
     }
 
+    /** Maintenance runs in a read-only session too, where an entry without a mode of its own would check nothing. */
+    @Override
+    public Mono<Void> beforeMaintenance(SortedMap<String, FencingToken> due) {
+        return own(advancing(due) + "BEGIN READ WRITE; " + entry() + "; COMMIT")
+                .doOnError(e -> isBegunByText = true)
+                .then();
+    }
+
     private Mono<Void> hide(SortedMap<String, FencingToken> due) {
         isHidden = true;
         return open(due);

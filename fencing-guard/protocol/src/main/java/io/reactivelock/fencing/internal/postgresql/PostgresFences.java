@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Fences;
@@ -30,11 +31,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /** The guard that sends the calls of {@link PostgresFence}. */
 final class PostgresFences implements Fences {
     /** Begins a transaction of the guard, whatever defaults an application has given its session. */
     static final String OWN_BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; ";
+
+    private static final Logger LOG = Loggers.getLogger(PostgresFences.class);
 
     private final CallRunner<?> runner;
     private final PostgresDialect dialect;
@@ -113,6 +118,15 @@ final class PostgresFences implements Fences {
     @Override
     public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
         return committed(fence.advance(rows, key, token)).then();
+    }
+
+    /** The caller does not wait, because it may hold the pool's only connection. */
+    @Override
+    public void endStuckHolder(String resource, FencingToken token, FencingGuardException error) {
+        if (errors.isLockTimeout(error)) {
+            committed(OperatorCalls.endStuck(resource, token))
+                    .subscribe(null, e -> LOG.warn("Could not look for a holder that blocks its successor", e));
+        }
     }
 
     /** After a lock timeout, a second statement finds the blocking session. */

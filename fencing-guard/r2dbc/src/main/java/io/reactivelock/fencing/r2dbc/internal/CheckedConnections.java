@@ -55,7 +55,7 @@ public final class CheckedConnections {
             FencedLeases.Chain<Connection> chain = leases.in(context);
             return chain == null
                     ? Mono.from(request)
-                    : Mono.<Connection>from(request)
+                    : chain.limit(Mono.<Connection>from(request))
                             .contextWrite(Lender::exempt) // a factory below a pool must not check the same connection
                             .map(connection -> leased(connection) != null
                                     ? connection

@@ -3,7 +3,9 @@ package io.reactivelock.fencing.r2dbc.internal;
 import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.Waits;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
@@ -34,6 +36,7 @@ final class GatedRequest extends Flux<Object> {
             return;
         }
         Passage passage = new Passage(actual, request);
+        request.watched(passage);
         actual.onSubscribe(passage);
         if (passage.isWithdrawn) {
             request.end();
@@ -42,10 +45,12 @@ final class GatedRequest extends Flux<Object> {
         }
     }
 
-    private final class Passage extends Operators.DeferredSubscription implements CoreSubscriber<Object> {
+    private final class Passage extends Operators.DeferredSubscription implements CoreSubscriber<Object>, Waits.Wait {
         private final CoreSubscriber<? super Object> actual;
         private final Gate.Request request;
         private final AtomicBoolean hasEnded = new AtomicBoolean();
+        private final AtomicLong demand = new AtomicLong();
+        private volatile boolean isDelivering;
         private volatile boolean isWithdrawn;
         private volatile boolean isAnswered;
 
@@ -65,8 +70,41 @@ final class GatedRequest extends Flux<Object> {
         }
 
         @Override
+        public void request(long count) {
+            demand.accumulateAndGet(Math.max(0, count), Operators::addCap);
+            super.request(count);
+        }
+
+        @Override
+        public boolean needsServer() {
+            return demand.get() > 0;
+        }
+
+        /** A subscriber asks for the next result only after it has read one, so only a reader of values can be slow. */
+        @Override
+        public boolean holdsUp() {
+            return isDelivering || (!handle.emitsResults() && demand.get() == 0);
+        }
+
+        /** Each value lowers the demand, even an unbounded one. */
+        @Override
+        public long progress() {
+            return demand.get();
+        }
+
+        @Override
         public void onNext(Object value) {
-            Object lent = handle.emitsResults() ? handle.lent(value, request) : value;
+            demand.decrementAndGet();
+            isDelivering = true;
+            try {
+                deliver(value);
+            } finally {
+                isDelivering = false;
+            }
+        }
+
+        private void deliver(Object value) {
+            Object lent = handle.emitsResults() ? handle.result(value, request) : value;
             if (!isWithdrawn) {
                 actual.onNext(lent);
             } else if (handle.emitsResults() && !handle.sendsOnlyWhenRead()) {

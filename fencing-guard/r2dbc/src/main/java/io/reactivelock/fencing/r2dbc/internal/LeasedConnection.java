@@ -12,6 +12,7 @@ import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.Waits;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
@@ -90,6 +91,7 @@ final class LeasedConnection {
     @Nullable
     Object exposing(@Nullable Object ofDriver) {
         notes.expose();
+        gate().waits().mayBeHeldUp();
         return ofDriver;
     }
 
@@ -259,8 +261,9 @@ final class LeasedConnection {
 
     /** Reads a result after its turn. r2dbc-postgresql sends a bound statement only then, so it needs a new turn. */
     Flux<Object> readLate(Object result, Publisher<?> request, UserStatement statement) {
+        Waits waits = gate().waits();
         return session().pool().isMySql() || statement.boundary() != null
-                ? Flux.from(request)
+                ? Delays.holding(waits, request)
                 : send(result, request, statement);
     }
 
@@ -311,7 +314,7 @@ final class LeasedConnection {
         return endNow(
                 hasBegun || isInTransaction()
                         ? current.locate().then(current.commit(commitOfDriver(), rollbackOfDriver()))
-                        : gate().close().then(commitOfDriver()));
+                        : gate().close().then(ofDriver(commitOfDriver())));
     }
 
     Mono<Void> rollBack() {
@@ -346,7 +349,7 @@ final class LeasedConnection {
             return Mono.empty();
         }
         current = chain.on(real, notes);
-        return turnsManual ? Mono.from(real.setAutoCommit(false)) : Mono.empty();
+        return turnsManual ? ofDriver(real.setAutoCommit(false)) : Mono.empty();
     }
 
     private boolean hasFailedEntry() {
@@ -372,12 +375,12 @@ final class LeasedConnection {
         }
         // PostgreSQL's driver begins a transaction here, and a lookup inside it would take its snapshot
         Mono<Void> first = value ? (isInTransaction() ? commitNow() : Mono.empty()) : usable();
-        return first.then(Mono.defer(() -> Mono.from(real.setAutoCommit(value))));
+        return first.then(Mono.defer(() -> ofDriver(real.setAutoCommit(value))));
     }
 
     /** r2dbc-mariadb counts its connection as open until the server has closed it. */
     Mono<Boolean> validate(ValidationDepth depth) {
-        return Mono.defer(() -> isClosed ? Mono.just(false) : Mono.from(real.validate(depth)));
+        return Mono.defer(() -> isClosed ? Mono.just(false) : ofDriver(real.validate(depth)));
     }
 
     Mono<Void> close() {
@@ -397,6 +400,10 @@ final class LeasedConnection {
                 .onErrorReturn(true)
                 .flatMap(isUnusable -> Mono.create(sink -> PooledConnections.giveBack(
                         real, isUnusable, timeouts, Context.of(sink.contextView()), sink::success)));
+    }
+
+    private <T> Mono<T> ofDriver(Publisher<T> request) {
+        return gate().waits().during(Mono.from(request));
     }
 
     private Mono<Void> commitOfDriver() {

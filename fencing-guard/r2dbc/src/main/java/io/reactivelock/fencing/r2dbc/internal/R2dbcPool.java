@@ -17,6 +17,7 @@ import io.reactivelock.sql.internal.MySqlDrivers;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ProductNames;
 import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,9 @@ import reactor.core.publisher.Mono;
 
 /** An application's {@link ConnectionFactory} as a source of sessions. */
 public final class R2dbcPool implements SqlPool<Connection> {
+    private static final List<String> DRIVERS =
+            List.of("io.r2dbc.postgresql.", "org.mariadb.r2dbc.", "io.asyncer.r2dbc.mysql.");
+
     private final ConnectionFactory factory;
     private final boolean isMySql;
     private final ReplyTimeouts timeouts;
@@ -67,8 +71,20 @@ public final class R2dbcPool implements SqlPool<Connection> {
     }
 
     /** Bypasses the pool, whose connections may all be waiting for the statement that is to be interrupted. */
-    Mono<SqlSession<Connection>> bypass() {
+    @Override
+    public Mono<SqlSession<Connection>> beside() {
         return borrow(PooledConnections.bare(factory));
+    }
+
+    @Override
+    public boolean bypassesPool() {
+        String below = PooledConnections.bare(factory).getClass().getName();
+        return DRIVERS.stream().anyMatch(below::startsWith);
+    }
+
+    @Override
+    public boolean mayRoute() {
+        return !bypassesPool();
     }
 
     private Mono<SqlSession<Connection>> borrow(ConnectionFactory from) {

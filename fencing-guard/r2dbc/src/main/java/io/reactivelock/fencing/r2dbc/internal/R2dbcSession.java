@@ -10,8 +10,10 @@ import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.sql.internal.MySqlDrivers;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.PostgresDrivers;
+import io.reactivelock.sql.internal.Wire;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -87,13 +89,23 @@ record R2dbcSession(R2dbcPool pool, Connection connection, boolean isBorrowed) i
     }
 
     @Override
+    public Optional<Wire> wire() {
+        return PooledConnections.wire(connection);
+    }
+
+    @Override
+    public void abort() {
+        PooledConnections.abort(connection, pool.timeouts()).subscribe();
+    }
+
+    @Override
     public Mono<Void> interrupt() {
         return PooledConnections.cancelRequest(connection);
     }
 
     @Override
     public Mono<SqlSession<Connection>> second() {
-        return pool.bypass();
+        return pool.beside();
     }
 
     @Override

@@ -92,7 +92,10 @@ final class FencedDataSources extends AbstractAdvisingBeanPostProcessor {
     }
 
     private Object getConnection(MethodInvocation call) throws Throwable {
-        return pool().fenced((Connection) Objects.requireNonNull(call.proceed()));
+        DataSource fenced = call.getArguments().length == 0 ? pool().fencedPool() : null;
+        return fenced != null
+                ? fenced.getConnection()
+                : pool().fenced((Connection) Objects.requireNonNull(call.proceed()));
     }
 
     @Override

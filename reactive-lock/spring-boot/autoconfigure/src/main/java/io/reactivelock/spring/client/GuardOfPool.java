@@ -24,6 +24,13 @@ final class GuardOfPool {
         this.guard = JdbcFencingGuard.create(pool, options);
     }
 
+    /** Returns the guard's own view of the pool, which limits a holder's wait for it, or null if it may not fit. */
+    @Nullable
+    DataSource fencedPool() {
+        Product known = product;
+        return known != null && known.hasGuard() ? guard.dataSource() : null;
+    }
+
     Connection fenced(Connection connection) throws SQLException {
         try {
             return product(connection).hasGuard() ? guard.fenced(connection) : connection;
