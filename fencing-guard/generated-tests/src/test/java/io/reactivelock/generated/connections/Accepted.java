@@ -45,8 +45,8 @@ enum Accepted {
             "The guard must know whether the next statement commits by itself."),
     PENDING_MODE(
             Effect.OTHER_MODE,
-            "On MySQL and MariaDB, a checked statement or commit counts as a transaction for `SET TRANSACTION`, even if it"
-                    + " fails or touches no table. The mode of a transaction ends with it, also where the server or the driver would"
+            "A checked statement that fails counts as a transaction for a later isolation level or access mode. On MySQL and"
+                    + " MariaDB, so does a commit, or a statement that touches no table. The mode of a transaction ends with it, also where the server or the driver would"
                     + " keep it after `setAutoCommit(true)`.",
             "Its check needs a transaction, which uses up an earlier setting, and rejects a later one until it ends.");
 

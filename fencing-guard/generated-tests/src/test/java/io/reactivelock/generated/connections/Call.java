@@ -27,6 +27,9 @@ record Call<S>(Topic topic, String name, Set<Trait> traits, Accepted accepted, A
         OPENS,
         /** The call sets the access mode or the isolation level of the session. */
         SESSION_MODE,
+        /** The call sends several statements, of which a later one depends on the mode that the first has met. */
+        SEVERAL,
+
         /** The call is the usual end of a transaction. */
         COMMITS
     }

@@ -69,6 +69,7 @@ abstract class ConnectionContract<S extends Side> {
                 survey(Wrapping.GUARD, (all, vocabulary) -> own(seeds).forEach(all::judge));
 
         assertThat(survey.findings().size()).describedAs("%s", survey).isZero();
+        assertThat(survey.unjudged()).describedAs("%s", survey).isLessThanOrEqualTo(survey.sequences() / 1000 + 1);
     }
 
     @Test

@@ -55,6 +55,14 @@ class JdbcConnectionsTest {
                     List.of("setAutoCommit(false)", "prepareCall {? = call bump_#()}", "commit()"),
                     List.of("setAutoCommit(false)", "describe a prepared query", "executeUpdate with parameters"),
                     List.of("executeUpdate with parameters", "rollback()", "setSavepoint()"),
+                    List.of(
+                            "unwrap()",
+                            "setAutoCommit(false)",
+                            "execute an update on the unwrapped connection",
+                            "executeUpdate with parameters"),
+                    List.of(
+                            "open cursor SELECT abs(n) FROM item_# ORDER BY id",
+                            "executeUpdate without its parameters"),
                     List.of("setReadOnly(true)", "execute START TRANSACTION READ ONLY"),
                     List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "rollback()"));
         }

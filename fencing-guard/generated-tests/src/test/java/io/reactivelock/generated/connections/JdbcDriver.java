@@ -52,7 +52,8 @@ enum JdbcDriver {
                         new JdbcSetup(TOMCAT, false, ""),
                         new JdbcSetup(DBCP2, false, "useServerPrepStmts=true&useBulkStmts=true"),
                         new JdbcSetup(HIKARI_WITHOUT_AUTO_COMMIT, false, SEVERAL),
-                        new JdbcSetup(TOMCAT, false, SEVERAL + "&defaultFetchSize=1"),
+                        // this driver hangs after an error among several results that stream
+                        new JdbcSetup(TOMCAT, false, "defaultFetchSize=1"),
                         new JdbcSetup(HIKARI, true, ""));
             case CONNECTOR_J ->
                 List.of(

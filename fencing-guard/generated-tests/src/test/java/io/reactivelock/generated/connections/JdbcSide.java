@@ -26,7 +26,8 @@ final class JdbcSide extends Side {
 
     /** Unwraps once, so that later calls use an object that the guard has handed out in an earlier transaction. */
     <T> T unwrapped(Class<T> type) throws SQLException {
-        if (unwrapped == null) {
+        // a pool closes an evicted connection on another thread, so its object would work or fail by chance
+        if (unwrapped == null || connection.isClosed()) {
             unwrapped = connection.unwrap(type);
         }
         return type.cast(unwrapped);

@@ -18,6 +18,9 @@ final class Judge<S extends Side> {
     static final String STALE_WRITE = "a stale holder changes the data";
     static final String BREAKDOWN = "the run breaks down";
 
+    /** A driver can hang by itself, as MariaDB's does after an error among several results. Nothing can be compared. */
+    static final String OF_DRIVER = BREAKDOWN + " without the guard";
+
     private final Runner<S> runner;
     private final Sequence<S> sequence;
     private final Consumer<Accepted> accept;
@@ -38,12 +41,37 @@ final class Judge<S extends Side> {
     /** Judges the sequence again without its first call that may meet another mode. */
     private Optional<Finding> unlessOfOtherMode(Finding finding) {
         for (int index = 0; index < Math.min(finding.steps(), size()); index++) {
-            if (meetsOtherMode(index, finding)) {
-                accept.accept(call(index).accepted());
+            if (meetsOtherMode(index, finding) || setsModeAfterFailure(index) || setsLevelOfFailedCommit(index)) {
+                accept.accept(call(index).mayBe(Effect.OTHER_MODE) ? call(index).accepted() : Accepted.PENDING_MODE);
                 return new Judge<>(runner, sequence.without(index, index + 1), accept).apply(Law.TRANSPARENT);
             }
         }
         return Optional.of(finding);
+    }
+
+    /** The guard's step has begun a transaction for the failed statement, where the bare driver may have begun none. */
+    private boolean setsModeAfterFailure(int index) {
+        List<Step<S>> steps = sequence.steps();
+        Topic topic = call(index).topic();
+        boolean lacksSavepoint = topic == Topic.SAVEPOINTS
+                && !call(index).has(Trait.OPENS)
+                && ofSameSide(index, 0, index).noneMatch(call -> call.has(Trait.OPENS));
+        return (topic == Topic.MODES || topic == Topic.ISOLATION || lacksSavepoint)
+                && IntStream.range(0, Math.min(index, outcomes.size()))
+                        .filter(earlier ->
+                                steps.get(earlier).side() == steps.get(index).side())
+                        .anyMatch(earlier -> outcomes.get(earlier).failure() != null);
+    }
+
+    /** r2dbc-postgresql goes on reporting the level of a transaction whose commit has failed. */
+    private boolean setsLevelOfFailedCommit(int index) {
+        List<Step<S>> steps = sequence.steps();
+        return call(index).topic() == Topic.ISOLATION
+                && IntStream.range(index, Math.min(size(), outcomes.size()))
+                        .filter(later ->
+                                steps.get(later).side() == steps.get(index).side())
+                        .anyMatch(later -> call(later).has(Trait.COMMITS)
+                                && outcomes.get(later).failure() != null);
     }
 
     /** Tells whether a call is in the situation that its entry in the list describes. */
@@ -59,14 +87,35 @@ final class Judge<S extends Side> {
                 (call(index).has(Trait.OPENS) || call(index).has(Trait.SESSION_MODE))
                         // the server keeps the mode of a transaction that this switch has committed
                         ? ofSameSide(index, index + 1, Math.min(finding.steps(), size()))
-                                .anyMatch(call -> call.has(Trait.AUTOMATIC))
-                        : ofSameSide(index, index + 1 == finding.steps() ? 0 : index + 1, finding.steps() - 1)
-                                .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
+                                        .anyMatch(call -> call.has(Trait.AUTOMATIC))
+                                || (call(index).has(Trait.OPENS) && isManual(index) && followsStatement(index))
+                        : meetsCheck(index, finding);
             // a driver that sends this switch fails at once if a stream is open
             default ->
-                (followsBegin || isSkippedAfterError(index))
+                (call(index).topic() == Topic.SAVEPOINTS ? isManual(index) : followsBegin || isSkippedAfterError(index))
                         && (!call(index).has(Trait.AUTOMATIC) || index + 1 == finding.steps());
         };
+    }
+
+    /**
+     * Tells whether a checked statement precedes the call that sets a mode, or follows it before the call that differs.
+     * That call counts too if it has several statements, because the first can use up the mode.
+     */
+    private boolean meetsCheck(int index, Finding finding) {
+        int last = Math.min(finding.steps() - 1, size());
+        boolean looksBack = index == last || isManual(index);
+        return (index < last && last < size() && call(last).has(Trait.SEVERAL))
+                || Stream.concat(ofSameSide(index, looksBack ? 0 : index, index), ofSameSide(index, index + 1, last))
+                        .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
+    }
+
+    /** A driver skips a begin only if the server has reported a transaction, which the guard's check then begins. */
+    private boolean followsStatement(int index) {
+        return ofSameSide(index, 0, index).anyMatch(call -> call.topic() != Topic.TRANSACTIONS);
+    }
+
+    private boolean isManual(int index) {
+        return ofSameSide(index, 0, index).anyMatch(call -> call.has(Trait.MANUAL));
     }
 
     private boolean isSkippedAfterError(int index) {
@@ -85,15 +134,15 @@ final class Judge<S extends Side> {
     private Optional<Finding> transparent() {
         Run valid = runner.valid(sequence);
         outcomes = valid.outcomes;
-        if (valid.breakdown != null) {
-            return found(Law.TRANSPARENT, BREAKDOWN, valid, valid.outcomes.size() + 1, valid.breakdown);
-        }
-        IntPredicate isRefused = index -> index < size()
+        IntPredicate isRefused = index -> index < Math.min(size(), valid.outcomes.size())
                 && call(index).mayBe(Effect.REFUSED)
                 && valid.outcomes.get(index).isRefusal();
         Run bare = runner.bare(sequence, isRefused);
         if (bare.breakdown != null) {
-            return found(Law.TRANSPARENT, BREAKDOWN + " without the guard", bare, size(), bare.breakdown);
+            return found(Law.TRANSPARENT, OF_DRIVER, bare, size(), bare.breakdown);
+        }
+        if (valid.breakdown != null) {
+            return found(Law.TRANSPARENT, BREAKDOWN, valid, valid.outcomes.size() + 1, valid.breakdown);
         }
         for (int index = 0; index < bare.outcomes.size(); index++) {
             Outcome expected = bare.outcomes.get(index);
@@ -116,13 +165,13 @@ final class Judge<S extends Side> {
             // HikariCP commits at the close if it has not seen a write
             if (valid.contents.equals(runner.bare(sequence.withRollbacks(), isRefused).contents)) {
                 accept.accept(Accepted.OPEN_AT_CLOSE);
-                return compareReturns(valid, bare);
+                return compareReturns(valid, bare, isRefused);
             }
             String evidence = Tables.only(valid.contents, bare.contents) + ", but the bare driver leaves "
                     + Tables.only(bare.contents, valid.contents);
             return found(Law.TRANSPARENT, "other data at the end", valid, size(), evidence);
         }
-        return compareReturns(valid, bare);
+        return compareReturns(valid, bare, isRefused);
     }
 
     /** HikariCP's close fails if it restores a mode during a transaction that it does not know of. */
@@ -133,7 +182,7 @@ final class Judge<S extends Side> {
                 && rolledBack.outcomes.stream().skip(size()).allMatch(outcome -> outcome.failure() == null);
     }
 
-    private Optional<Finding> compareReturns(Run valid, Run bare) {
+    private Optional<Finding> compareReturns(Run valid, Run bare, IntPredicate isRefused) {
         if (bare.damage != null) {
             return Optional.empty(); // the program itself has broken its connection
         }
@@ -146,7 +195,12 @@ final class Judge<S extends Side> {
             accept.accept(Accepted.OPEN_AT_CLOSE);
         }
         // some drivers report a transaction only in auto-commit
-        if (manual > 0 || transactions + manual > 0 || !settings(valid).equals(settings(bare))) {
+        boolean hasOtherSettings = !settings(valid).equals(settings(bare));
+        if (hasOtherSettings && settings(valid).equals(settings(runner.bare(sequence.withRollbacks(), isRefused)))) {
+            accept.accept(Accepted.OPEN_AT_CLOSE); // a setting of the open transaction ends with it
+            hasOtherSettings = false;
+        }
+        if (manual > 0 || transactions + manual > 0 || hasOtherSettings) {
             String evidence = "the pool has " + valid.returned + ", but after the bare driver " + bare.returned;
             return found(Law.TRANSPARENT, "a connection returns in another state", valid, size(), evidence);
         }

@@ -100,7 +100,9 @@ final class R2dbcCalls {
         addMethod(TRANSACTIONS, "setAutoCommit(false)", c -> c.setAutoCommit(false), Trait.MANUAL, Trait.BEGINS);
         addMethod(TRANSACTIONS, "setAutoCommit(true)", c -> c.setAutoCommit(true), Trait.AUTOMATIC, Trait.COMMITS);
         add(TRANSACTIONS, "isAutoCommit()", s -> s.see(s.isAutoCommit()));
-        addMethod(SAVEPOINTS, "createSavepoint()", c -> c.createSavepoint("written"), Trait.OPENS);
+        Call<R2dbcSide> savepoint =
+                Call.of(SAVEPOINTS, "createSavepoint()", s -> s.call(c -> c.createSavepoint("written")), Trait.OPENS);
+        calls.add(isPostgres ? savepoint : savepoint.meeting(Accepted.AUTO_COMMIT_AFTER_BEGIN));
         addMethod(SAVEPOINTS, "rollbackTransactionToSavepoint()", c -> c.rollbackTransactionToSavepoint("written"));
         addMethod(SAVEPOINTS, "releaseSavepoint()", c -> c.releaseSavepoint("written"));
         add(
@@ -187,10 +189,11 @@ final class R2dbcCalls {
                 STATEMENTS,
                 "start an update and a query at once",
                 s -> Flux.mergeSequential(execute(s, UPDATE), execute(s, SELECT)));
-        addRequest(
+        add(
                 STATEMENTS,
                 "start a duplicate and an update at once",
-                s -> Flux.mergeSequential(execute(s, DUPLICATE), execute(s, UPDATE)));
+                s -> s.send(Flux.mergeSequential(execute(s, DUPLICATE), execute(s, UPDATE))),
+                Trait.SEVERAL);
         addRequest(
                 STATEMENTS,
                 "query as soon as a duplicate fails",

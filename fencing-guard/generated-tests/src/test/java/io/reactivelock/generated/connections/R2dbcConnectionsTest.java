@@ -53,6 +53,10 @@ class R2dbcConnectionsTest {
         List<List<String>> rareSequences() {
             return List.of(
                     List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "execute ROLLBACK"),
+                    List.of(
+                            "beginTransaction(readOnly true)",
+                            "batch [UPDATE item_# SET n = n + 1 WHERE id = 1, COMMIT]",
+                            "execute INSERT INTO item_# VALUES (6, 6)"),
                     List.of("beginTransaction(REPEATABLE READ)", "execute CALL commits_#()"),
                     List.of(
                             "beginTransaction(REPEATABLE READ)",

@@ -188,6 +188,7 @@ final class R2dbcSide extends Side {
 
     @Override
     void rollBack() {
+        call(Connection::rollbackTransaction); // only this makes a driver forget the transaction's isolation level
         send(segments(statement("ROLLBACK").execute()));
     }
 

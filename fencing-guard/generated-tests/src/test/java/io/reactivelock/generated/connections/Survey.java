@@ -24,6 +24,7 @@ final class Survey<S extends Side> implements AutoCloseable {
     private final Map<Law, Integer> breaches = new EnumMap<>(Law.class);
     private int sequences;
     private int failed;
+    private int unjudged;
 
     Survey(Tables tables, Vocabulary<S> vocabulary, Wrapping wrapping) {
         this.name = tables.pair() + ", wrapping " + wrapping;
@@ -48,6 +49,12 @@ final class Survey<S extends Side> implements AutoCloseable {
         boolean fails = false;
         for (Law law : Law.values()) {
             Optional<Finding> finding = judge.apply(law);
+            if (finding.filter(found -> found.kind().equals(Judge.OF_DRIVER)).isPresent()) {
+                System.out.println(
+                        name + ", " + origin + ", not judged: " + finding.get().story());
+                unjudged++;
+                return;
+            }
             finding.ifPresent(found -> add(origin, sequence, found));
             fails |= finding.isPresent();
         }
@@ -87,6 +94,11 @@ final class Survey<S extends Side> implements AutoCloseable {
         return sequences;
     }
 
+    /** Returns the number of further sequences, in which the bare driver has broken down. */
+    int unjudged() {
+        return unjudged;
+    }
+
     int breaches(Law law) {
         return breaches.getOrDefault(law, 0);
     }
@@ -100,8 +112,9 @@ final class Survey<S extends Side> implements AutoCloseable {
 
     @Override
     public String toString() {
-        StringBuilder report = new StringBuilder("%s: %d of %d sequences fail %s; accepted differences: %s"
-                .formatted(name, failed, sequences, breaches, accepted));
+        StringBuilder report =
+                new StringBuilder("%s: %d of %d sequences fail %s, %d others not judged; accepted differences: %s"
+                        .formatted(name, failed, sequences, breaches, unjudged, accepted));
         kinds.forEach((title, kind) -> {
             report.append("\n  ").append(kind.count).append(" x ").append(title);
             kind.examples.entrySet().stream()
