@@ -56,6 +56,7 @@
         <module>races</module>
         <module>demo</module>
         <module>chaos</module>
+        <module>network</module>
         <module>mutations</module>
         <module>speed</module>
       </modules>

@@ -42,6 +42,10 @@ jobs:
             minutes: 60
             run: set -o pipefail; benchmarks/chaos/run --minutes 20 --min-rate 300 --json | tee chaos.log
             keep: chaos.log
+          - name: dropped packets
+            minutes: 60
+            run: set -o pipefail; sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0; export $(.ci/fetch redis etcd); benchmarks/network/run --minutes 30 | tee network.log
+            keep: network.log
           - name: same bytes from two builds
             minutes: 60
             run: set -o pipefail; .ci/reproducible | tee reproducible.log
