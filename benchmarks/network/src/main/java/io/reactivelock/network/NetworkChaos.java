@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -128,6 +129,7 @@ final class NetworkChaos implements Callable<Integer> {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
+                "-XX:-UsePerfData", // its file is named after the process id, which repeats in each namespace
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-D" + HOME + "=" + home,
                 "-cp",
@@ -165,16 +167,29 @@ final class NetworkChaos implements Callable<Integer> {
         if (library == null) {
             return own;
         }
-        Map<Path, Path> others;
-        try (Stream<Path> files = Files.walk(library)) {
-            others = files.filter(file -> file.toString().matches(".*/target/[^/]+\\.jar"))
-                    .filter(jar -> !jar.getFileName().toString().startsWith("benchmarks-"))
-                    .collect(Collectors.toMap(Path::getFileName, jar -> jar, (first, later) -> first));
-        }
+        Map<Path, Path> others = new HashMap<>();
+        collectJars(library, others);
         require(!others.isEmpty(), "--library must be a checkout with built jars, but " + library + " has none");
         return Stream.of(own.split(File.pathSeparator, -1))
                 .map(Path::of)
                 .map(entry -> others.getOrDefault(entry.getFileName(), entry).toString())
                 .collect(Collectors.joining(File.pathSeparator));
+    }
+
+    /** Visits the modules, and not the servers and libraries that their builds have fetched. */
+    private static void collectJars(Path module, Map<Path, Path> jars) throws IOException {
+        try (Stream<Path> entries = Files.list(module)) {
+            for (Path entry : entries.toList()) {
+                String name = entry.getFileName().toString();
+                if (name.endsWith(".jar")) {
+                    jars.put(entry.getFileName(), entry);
+                } else if (Files.isDirectory(entry)
+                        && !module.endsWith("target")
+                        && !name.startsWith(".")
+                        && !List.of("src", "benchmarks").contains(name)) {
+                    collectJars(entry, jars);
+                }
+            }
+        }
     }
 }
