@@ -171,10 +171,14 @@ final class EtcdMembers {
             forgetToken();
             return;
         }
-        if (EtcdErrors.isUselessConnection(error)
-                && members.get(member) instanceof ManagedChannel channel
-                && generations.compareAndSet(member, generation, generation + 1)) {
-            channel.enterIdle(); // G10: running calls finish, and the next call resolves the name and connects
+        if (EtcdErrors.isUselessConnection(error) && generations.compareAndSet(member, generation, generation + 1)) {
+            // A router that has forgotten one connection has forgotten the idle ones too. (G14)
+            boolean isSilent = Status.fromThrowable(error).getCode() == Status.Code.DEADLINE_EXCEEDED;
+            for (Channel useless : isSilent ? members : members.subList(member, member + 1)) {
+                if (useless instanceof ManagedChannel channel) {
+                    channel.enterIdle(); // G10: running calls finish, and the next call resolves the name and connects
+                }
+            }
         }
         if (EtcdErrors.of("", error).isTransient()) {
             current.compareAndSet(member, (member + 1) % members.size());

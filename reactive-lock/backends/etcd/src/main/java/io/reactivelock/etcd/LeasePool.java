@@ -3,6 +3,7 @@ package io.reactivelock.etcd;
 import io.etcd.jetcd.api.LeaseGrantRequest;
 import io.etcd.jetcd.api.LeaseGrpc;
 import io.etcd.jetcd.api.LeaseRevokeRequest;
+import io.grpc.Status;
 import io.reactivelock.Holder;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,6 +29,7 @@ final class LeasePool {
     private final EtcdMembers members;
     private final KeepAlive keepAlive;
     private final ClientClock clock;
+    private final UnansweredWrites unanswered;
     private final Map<Holder, EtcdLease> byHolder = new ConcurrentHashMap<>();
     private final AtomicLong firstUsedAt = new AtomicLong();
 
@@ -38,6 +40,7 @@ final class LeasePool {
         this.members = members;
         this.keepAlive = keepAlive;
         this.clock = clock;
+        this.unanswered = new UnansweredWrites(clock);
     }
 
     /** Returns an unused etcd lease that lasts at least for the lease time. */
@@ -94,6 +97,7 @@ final class LeasePool {
     Mono<Boolean> renew(String what, LockEntry own) {
         return Mono.defer(() -> {
             long sent = clock.nanos();
+            unanswered.arrived(own.lease());
             return keepAlive.renew(what, Set.of(own.lease())).map(alive -> {
                 if (alive.isEmpty()) {
                     return false;
@@ -107,6 +111,23 @@ final class LeasePool {
                 return true;
             });
         });
+    }
+
+    /** Sends a write that creates an entry with an etcd lease. */
+    <T> Mono<T> attaching(Mono<T> write, EtcdLease lease, Holder holder) {
+        return unanswered.watch(write, lease, holder);
+    }
+
+    /** Keeps the holder's writes without a reply from taking effect later. */
+    Mono<Void> voidUnanswered(String what, Holder holder) {
+        return unanswered.voidAll(
+                holder,
+                lease -> members.send(
+                                LeaseGrpc.getLeaseRevokeMethod(),
+                                LeaseRevokeRequest.newBuilder().setID(lease.id).build())
+                        .onErrorComplete(e -> Status.fromThrowable(e).getCode() == Status.Code.NOT_FOUND)
+                        .onErrorMap(e -> EtcdErrors.of(what, e).asUnknown())
+                        .then());
     }
 
     /** Returns a lower bound of the remaining TTL of the holder's entry. */

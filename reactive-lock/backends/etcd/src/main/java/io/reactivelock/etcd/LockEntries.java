@@ -70,7 +70,7 @@ final class LockEntries {
                     .addSuccess(TxnParts.get(keys.raised(name), keys.end(name)))
                     .addFailure(readAll(name))
                     .build();
-            return attempts.send(name, request).map(answer -> {
+            return leases.attaching(attempts.send(name, request), lease, holder).map(answer -> {
                 settle(lease, holder, answer);
                 LockState read = LockState.of(name, answer);
                 return answer.getSucceeded() ? read.heldBy(holder, lease) : read;
@@ -84,7 +84,7 @@ final class LockEntries {
      * @return the state of the lock afterwards
      */
     Mono<LockState> enterLast(String name, Holder holder, Duration leaseTime) {
-        return write(name, holder, leaseTime, 0, TxnParts.isAbsent(keys.entry(name, holder)));
+        return write(name, holder, leaseTime, 0, true, TxnParts.isAbsent(keys.entry(name, holder)));
     }
 
     /**
@@ -99,15 +99,18 @@ final class LockEntries {
                 own.holder(),
                 leaseTime,
                 raised,
+                false,
                 TxnParts.isUnchanged(keys.entry(state.name(), own.holder()), own.modified()),
                 TxnParts.isUnchanged(keys.raised(state.name()), state.raisedAt()));
     }
 
-    private Mono<LockState> write(String name, Holder holder, Duration leaseTime, long raised, Compare... conditions) {
+    private Mono<LockState> write(
+            String name, Holder holder, Duration leaseTime, long raised, boolean isNew, Compare... conditions) {
         return leases.take(name, leaseTime).flatMap(lease -> {
             RequestOp all = readAll(name);
             TxnRequest.Builder request = put(name, holder, lease, raised).addAllCompare(List.of(conditions));
-            return send(name, request.addSuccess(all).addFailure(all)).map(answer -> {
+            Mono<TxnResponse> write = send(name, request.addSuccess(all).addFailure(all));
+            return (isNew ? leases.attaching(write, lease, holder) : write).map(answer -> {
                 settle(lease, holder, answer);
                 return LockState.of(name, answer);
             });
@@ -148,15 +151,17 @@ final class LockEntries {
             if (lease != null) {
                 request.addFailure(TxnParts.get(keys.user(lease.id)));
             }
-            return releases.send(name, request.build()).map(answer -> {
-                if (answer.getSucceeded() || wasReleased(answer, holder)) {
-                    leases.free(holder);
-                    released.add(holder);
-                } else {
-                    leases.drop(holder);
-                }
-                return released.contains(holder);
-            });
+            return releases.send(name, request.build())
+                    .map(answer -> {
+                        if (answer.getSucceeded() || wasReleased(answer, holder)) {
+                            leases.free(holder);
+                            released.add(holder);
+                        } else {
+                            leases.drop(holder);
+                        }
+                        return released.contains(holder);
+                    })
+                    .delayUntil(wasReleased -> leases.voidUnanswered(name, holder));
         });
     }
 
@@ -180,7 +185,7 @@ final class LockEntries {
                             leases.free(lease);
                         }
                     })
-                    .then();
+                    .then(Mono.defer(() -> leases.voidUnanswered(name, holder)));
         });
     }
 

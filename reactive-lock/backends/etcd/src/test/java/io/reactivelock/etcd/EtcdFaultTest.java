@@ -9,14 +9,20 @@ import static io.reactivelock.etcd.EtcdFixture.get;
 import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.name;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.TxnRequest;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
+import io.grpc.ForwardingClientCall;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -31,7 +37,9 @@ import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -140,6 +148,53 @@ class EtcdFaultTest implements NetworkFaultContract {
                                 .setFullMethodName("etcdserverpb.KV/Refused")
                                 .build(),
                         CallOptions.DEFAULT));
+    }
+
+    @Test
+    @DisplayName("A14: an acquire that arrives after its holder has left takes no lock")
+    void voidsAnAcquireThatArrivesLate() {
+        AtomicReference<TxnRequest> delayed = new AtomicReference<>();
+        Channel direct = fixture.newChannel();
+        Channel channel = ClientInterceptors.intercept(direct, new ClientInterceptor() {
+            @Override
+            public <Q, R> ClientCall<Q, R> interceptCall(
+                    MethodDescriptor<Q, R> call, CallOptions options, Channel next) {
+                return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(call, options)) {
+                    @Override
+                    public void sendMessage(Q request) {
+                        if (request instanceof TxnRequest first && delayed.compareAndSet(null, first)) {
+                            cancel("the request is still on its way", null);
+                        } else {
+                            super.sendMessage(request);
+                        }
+                    }
+
+                    @Override
+                    public void halfClose() {
+                        if (!call.equals(KVGrpc.getTxnMethod()) || hasDelayed.getAndSet(true)) {
+                            super.halfClose();
+                        }
+                    }
+                };
+            }
+
+            private final AtomicBoolean hasDelayed = new AtomicBoolean();
+        });
+        EtcdLockBackend cutOff = EtcdLockBackend.create(List.of(channel)).replyTimeout(PATIENCE);
+        AcquireCommand command = command(name(), holder());
+        StepVerifier.create(cutOff.tryAcquire(command))
+                .expectError(LockBackendException.class)
+                .verify(PATIENCE);
+
+        assertThat(get(cutOff.release(command.name(), command.holder()))).isFalse();
+
+        assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(
+                        direct, KVGrpc.getTxnMethod(), CallOptions.DEFAULT, delayed.get()))
+                .isInstanceOfSatisfying(
+                        StatusRuntimeException.class,
+                        e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.NOT_FOUND));
+        assertThat(fixture.stored(command.name())).isEmpty();
+        cutOff.close().block(PATIENCE);
     }
 
     private void assertUnknownAfterItsEffect(AcquireCommand command, int failingTransaction, Fault fault) {
