@@ -87,6 +87,7 @@ final class WorkConnection extends ConnectionHandle {
 
     /** The close of a stream reads its remaining rows. It can run beside another call, so it has a wait of its own. */
     @Override
+    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
     Object closing(Call<?> call) throws SQLException {
         ThreadWait own = new ThreadWait();

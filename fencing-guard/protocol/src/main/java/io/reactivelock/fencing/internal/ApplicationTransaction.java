@@ -47,7 +47,6 @@ public final class ApplicationTransaction<C> {
     private final SessionNotes notes;
     private final Link<C> link;
     private final Entries entries;
-    private final Successors successors;
     private final String what;
     private final Mono<StaleTokenException> successor =
             Mono.defer(this::findSuccessor).cache();
@@ -62,7 +61,6 @@ public final class ApplicationTransaction<C> {
         this.link = runner.ofApplication(connection, notes, chain.context());
         this.gate = newGate(UserStatement.NONE);
         this.entries = chain.guard().fences().entries(link, what, chain.tokens(), notes);
-        this.successors = new Successors(chain.tokens(), entries);
     }
 
     private static long now() {
@@ -281,7 +279,7 @@ public final class ApplicationTransaction<C> {
                 .then(Mono.defer(this::requireSession))
                 .then(Mono.defer(() -> entries.commit(link.waits().during(ofDriver))))
                 .onErrorResume(error -> rollBack(rollbackOfDriver)
-                        .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : successors.compare(link)))
+                        .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : compare(link)))
                         // above READ COMMITTED, a changed fence first shows as a conflict
                         .onErrorComplete(e -> !(e instanceof StaleTokenException) || isMaybeCommitted(error))
                         .then(Mono.error(error))));
@@ -331,11 +329,24 @@ public final class ApplicationTransaction<C> {
         });
     }
 
+    /** Asks over another connection. Without an answer, the caller reports the lost connection instead. */
     private Mono<StaleTokenException> findSuccessor() {
-        return own(successors.compareBeside(
-                        link, notes.schema(), runner.options().lockTimeout()))
+        if (link.waits().isUnreachable()) {
+            return Mono.empty();
+        }
+        return own(link.beside()
+                        .lend(second -> {
+                            second.qualifyWith(notes.schema());
+                            return compare(second).onErrorComplete(e -> second.isCancelled());
+                        })
+                        .timeout(runner.options().lockTimeout())
+                        .onErrorComplete(e -> !(e instanceof StaleTokenException)))
                 .cast(StaleTokenException.class)
                 .onErrorResume(StaleTokenException.class, Mono::just);
+    }
+
+    private Mono<Void> compare(Link<?> over) {
+        return new Successors(chain.tokens()).compare(resource -> over.row(entries.highestToken(resource)));
     }
 
     /** Translates the error of a commit if its connection has ended, so that an unknown outcome shows. */

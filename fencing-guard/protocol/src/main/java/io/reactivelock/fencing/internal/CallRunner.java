@@ -73,7 +73,7 @@ public final class CallRunner<C> {
         this.options = Objects.requireNonNull(options, "options");
         this.dialect = pool.dialect(options);
         this.timeouts = new ReplyTimeouts(options.replyTimeout());
-        this.watch = new Watch(pool, dialect, options.replyTimeout(), new Doubts(this::test));
+        this.watch = new Watch(pool, dialect.lookout(), options.replyTimeout(), new Doubts(this::test));
         this.lender = new Lender<>(Mono.deferContextual(this::borrowLink), timeouts);
     }
 

@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.sql.internal.Wire;
 import java.util.Optional;
 
-/** A connection as the {@link Watch} sees it. No method blocks, or waits for a running statement. */
+/** A connection as the watch sees it. No method blocks, or waits for a running statement. */
 public interface Line {
 
     /** Returns an object that stays the same for each borrower of this connection. */

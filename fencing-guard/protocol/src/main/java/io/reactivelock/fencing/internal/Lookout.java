@@ -17,8 +17,8 @@ public interface Lookout {
      * @param silentSeconds the time for which the suspect has waited, which its session must be older than
      * @param askedSeconds the time since the first answer about this wait
      */
-    Mono<Sight> look(Link<?> other, Line suspect, long silentSeconds, long askedSeconds);
+    Mono<Sight> look(Probe other, Line suspect, long silentSeconds, long askedSeconds);
 
     /** Ends the session of a connection that its client has given up, if the server can tell it from all others. */
-    Mono<Void> end(Link<?> other, Line dead, long silentSeconds);
+    Mono<Void> end(Probe other, Line dead, long silentSeconds);
 }

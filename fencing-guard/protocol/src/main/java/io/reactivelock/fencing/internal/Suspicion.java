@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The evidence against one connection whose calls have made no progress. All times are ticks of the {@link Watch}, whose
+ * The evidence against one connection whose calls have made no progress. All times are ticks of the watch, whose
  * monitor guards this object. Ticks do not pass while the process is paused.
  */
 final class Suspicion {

@@ -4,12 +4,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The calls that wait on one connection, or for one. The {@link Watch} looks at them only while there are some.
+ * The calls that wait on one connection, or for one. The watch looks at them only while there are some.
  * Thread-safe. (G13)
  */
 public final class Waits {
@@ -17,9 +18,10 @@ public final class Waits {
     /** A request that the application is not holding up. */
     public static final Wait FOR_SERVER = () -> true;
 
-    private final @Nullable Watch watch;
     private final @Nullable Line line;
     private final Runnable giveUp;
+    private final Consumer<Waits> onBusy;
+    private final Consumer<Waits> onIdle;
 
     private volatile @Nullable Supplier<Duration> lease;
     private volatile BooleanSupplier isLost = () -> false;
@@ -32,19 +34,19 @@ public final class Waits {
     private int holds;
     private long moves;
 
-    /** Guarded by the watch. */
-    @Nullable
-    Suspicion suspicion;
-
-    Waits(@Nullable Watch watch, @Nullable Line line, Runnable giveUp) {
-        this.watch = watch;
+    /**
+     * @param onBusy gets this object when its first call begins, and {@code onIdle} when its last one has ended
+     */
+    Waits(@Nullable Line line, Runnable giveUp, Consumer<Waits> onBusy, Consumer<Waits> onIdle) {
         this.line = line;
         this.giveUp = giveUp;
+        this.onBusy = onBusy;
+        this.onIdle = onIdle;
     }
 
     /** Returns waits that nobody looks at, because they have a limit of their own. */
     static Waits unwatched() {
-        return new Waits(null, null, () -> {});
+        return new Waits(null, () -> {}, busy -> {}, idle -> {});
     }
 
     /** One call. */
@@ -80,21 +82,21 @@ public final class Waits {
 
     public synchronized void begin(Wait wait) {
         open.add(wait);
-        if (open.size() == 1 && watch != null) {
-            watch.add(this);
+        if (open.size() == 1) {
+            onBusy.accept(this);
         }
     }
 
     public synchronized void end(Wait wait) {
         moves++;
-        if (open.remove(wait) && open.isEmpty() && watch != null) {
-            watch.remove(this);
+        if (open.remove(wait) && open.isEmpty()) {
+            onIdle.accept(this);
         }
     }
 
     /** Counts a request from its subscription to its end. */
     public <T> Mono<T> during(Mono<T> request) {
-        return watch == null ? request : Mono.using(this::beginRequest, wait -> request, this::end);
+        return Mono.using(this::beginRequest, wait -> request, this::end);
     }
 
     private Wait beginRequest() {

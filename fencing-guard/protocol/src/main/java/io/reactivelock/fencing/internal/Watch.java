@@ -7,7 +7,9 @@ import io.reactivelock.sql.internal.ReplyTimeouts;
 import io.reactivelock.sql.internal.Wire;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -56,8 +58,8 @@ public final class Watch {
     /** The factor for the patience behind a load balancer, where only some questions reach the suspect's node. */
     private static final int BALANCED = 10;
 
-    private final SqlPool<?> pool;
-    private final Dialect dialect;
+    private final ProbeSource<?> pool;
+    private final Lookout lookout;
     private final Duration replyTimeout;
     private final Doubts doubts;
     private final Set<Waits> watched = ConcurrentHashMap.newKeySet();
@@ -66,6 +68,7 @@ public final class Watch {
     private final AtomicReference<@Nullable Scheduler> timer = new AtomicReference<>();
 
     // Guarded by this
+    private final Map<Waits, Suspicion> suspicions = new HashMap<>();
     private int questions;
     private long unanswered;
     private long lastQuestionMillis;
@@ -73,21 +76,21 @@ public final class Watch {
     private boolean isBalanced;
     private boolean hasWarned;
 
-    Watch(SqlPool<?> pool, Dialect dialect, Duration replyTimeout, Doubts doubts) {
+    Watch(ProbeSource<?> pool, Lookout lookout, Duration replyTimeout, Doubts doubts) {
         this.pool = pool;
-        this.dialect = dialect;
+        this.lookout = lookout;
         this.replyTimeout = replyTimeout;
         this.doubts = doubts;
     }
 
     /** Returns the waits of one borrower of a connection. */
     public Waits on(Line line) {
-        return new Waits(this, line, line::cut);
+        return new Waits(line, line::cut, this::add, watched::remove);
     }
 
     /** Returns a wait for a connection, which ends with the callback if the server is unreachable. */
     public Waits forConnection(Runnable giveUp) {
-        return new Waits(this, null, giveUp);
+        return new Waits(null, giveUp, this::add, watched::remove);
     }
 
     /** Cancels a request for a connection, and fails, if the server stays unreachable for the time of a lease. */
@@ -101,13 +104,9 @@ public final class Watch {
         });
     }
 
-    void add(Waits waits) {
+    private void add(Waits waits) {
         watched.add(waits);
         keepTicking();
-    }
-
-    void remove(Waits waits) {
-        watched.remove(waits);
     }
 
     private void keepTicking() {
@@ -126,6 +125,9 @@ public final class Watch {
             List<Question> due = new ArrayList<>();
             for (Waits waits : watched) {
                 age(waits).ifPresent(due::add);
+            }
+            synchronized (this) {
+                suspicions.keySet().retainAll(watched);
             }
             if (!due.isEmpty()) {
                 boolean asks = beginQuestion();
@@ -146,12 +148,12 @@ public final class Watch {
         Duration lease = Objects.requireNonNullElse(waits.remainingLease(), replyTimeout);
         synchronized (this) {
             if (!calls.needsServer() || waits.isGivenUp()) {
-                waits.suspicion = null;
+                suspicions.remove(waits);
                 return Optional.empty();
             }
-            Suspicion known = waits.suspicion;
+            Suspicion known = suspicions.get(waits);
             Suspicion now = known != null && known.progress == progress ? known : new Suspicion(progress, lease);
-            waits.suspicion = now;
+            suspicions.put(waits, now);
             return now.tick()
                     ? Optional.of(new Question(waits, now, now.silence(), now.sinceFirstAnswer()))
                     : Optional.empty();
@@ -207,9 +209,9 @@ public final class Watch {
         ReplyTimeouts patient = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
         ReplyTimeouts replies = pool.bypassesPool() ? patient : new ReplyTimeouts(OVER_POOL);
         // The lender would drop a failure to connect that comes after its own timeout.
-        Mono<Link<?>> connect = pool.beside()
+        Mono<Probe> connect = pool.beside()
                 .doOnError(e -> failed(due, e, pool.isOfNetwork(e)))
-                .map(session -> new Link<>(session, dialect, replies));
+                .map(session -> new Probe(session, replies));
         new Lender<>(connect, patient)
                 .lend(other -> Flux.fromIterable(due)
                         .concatMap(question -> ask(other, question))
@@ -223,12 +225,11 @@ public final class Watch {
         questions--;
     }
 
-    private Mono<Void> ask(Link<?> other, Question question) {
+    private Mono<Void> ask(Probe other, Question question) {
         Line line = question.waits.line();
         Mono<Sight> sight = line == null
                 ? other.send("SELECT 1").thenReturn(Sight.WORKING)
-                : dialect.lookout()
-                        .look(other, line, question.silence - 1, question.sinceFirstAnswer)
+                : lookout.look(other, line, question.silence - 1, question.sinceFirstAnswer)
                         .map(seen -> seen == Sight.WORKING || isOnSameServer(other, line) ? seen : Sight.HIDDEN);
         return sight.flatMap(seen -> {
             String reason = weigh(question, seen);
@@ -239,17 +240,16 @@ public final class Watch {
                 return Mono.empty();
             }
             giveUp(question, reason);
-            return dialect.lookout().end(other, line, question.silence - 1);
+            return lookout.end(other, line, question.silence - 1);
         });
     }
 
     /** A wrapper of unknown kind may be a router, whose next connection leads to another database. */
-    private boolean isOnSameServer(Link<?> other, Line suspect) {
+    private boolean isOnSameServer(Probe other, Line suspect) {
         return !pool.mayRoute()
                 || suspect.wire()
                         .flatMap(Wire::peer)
-                        .filter(peer ->
-                                other.session().wire().flatMap(Wire::peer).equals(Optional.of(peer)))
+                        .filter(peer -> other.line().wire().flatMap(Wire::peer).equals(Optional.of(peer)))
                         .isPresent();
     }
 

@@ -47,12 +47,12 @@ class WatchTest {
     });
 
     private final Watch watch = new Watch(
-            scripted(SqlPool.class, (method, arguments) -> switch (method) {
+            scripted(ProbeSource.class, (method, arguments) -> switch (method) {
                 case "beside" -> isReachable ? Mono.just(session) : Mono.never();
                 case "bypassesPool" -> bypassesPool;
                 default -> false;
             }),
-            scripted(Dialect.class, (method, arguments) -> lookout),
+            lookout,
             Duration.ofSeconds(30),
             new Doubts(borrowed -> Mono.fromRunnable(() -> events.add("others tested"))));
 

@@ -1,10 +1,9 @@
 package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.internal.Line;
-import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Lookout;
+import io.reactivelock.fencing.internal.Probe;
 import io.reactivelock.fencing.internal.Sight;
-import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.sql.internal.MySqlSessions;
 import java.util.Locale;
 import reactor.core.publisher.Mono;
@@ -29,14 +28,14 @@ record MySqlLookout(MySqlErrors errors) implements Lookout {
 
     /** The time of a session restarts with each statement of a procedure, so any working session may be the suspect. */
     @Override
-    public Mono<Sight> look(Link<?> other, Line suspect, long silentSeconds, long askedSeconds) {
+    public Mono<Sight> look(Probe other, Line suspect, long silentSeconds, long askedSeconds) {
         String text = String.format(
-                Locale.ROOT, LOOK, suspect.greetedId(), other.session().greetedId());
-        return other.row(Sql.of(text)).map(reply -> Sight.valueOf(reply.text()));
+                Locale.ROOT, LOOK, suspect.greetedId(), other.line().greetedId());
+        return other.send(text).map(reply -> Sight.valueOf(reply.text()));
     }
 
     @Override
-    public Mono<Void> end(Link<?> other, Line dead, long silentSeconds) {
+    public Mono<Void> end(Probe other, Line dead, long silentSeconds) {
         return Mono.justOrEmpty(MySqlSessions.directAddress(dead.identity(), dead.greetedId()))
                 .flatMap(address -> other.send(address.kill("CONNECTION")))
                 // The session has ended by itself, or was on another server.

@@ -1,8 +1,8 @@
 package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.internal.Line;
-import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Lookout;
+import io.reactivelock.fencing.internal.Probe;
 import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.Sight;
 import java.util.Locale;
@@ -35,20 +35,19 @@ enum PostgresLookout implements Lookout {
             + " AND wait_event IN ('ClientRead', 'ClientWrite')";
 
     @Override
-    public Mono<Sight> look(Link<?> other, Line suspect, long silentSeconds, long askedSeconds) {
+    public Mono<Sight> look(Probe other, Line suspect, long silentSeconds, long askedSeconds) {
         return send(other, LOOK, suspect, silentSeconds, askedSeconds).map(reply -> Sight.valueOf(reply.text()));
     }
 
     @Override
-    public Mono<Void> end(Link<?> other, Line dead, long silentSeconds) {
+    public Mono<Void> end(Probe other, Line dead, long silentSeconds) {
         return send(other, END, dead, silentSeconds, 0).then();
     }
 
     /** A role that the pool has set would not see the sessions, and a search path could lead to other functions. */
-    private static Mono<Reply> send(Link<?> other, String query, Line suspect, long silentSeconds, long askedSeconds) {
+    private static Mono<Reply> send(Probe other, String query, Line suspect, long silentSeconds, long askedSeconds) {
         String text = String.format(
-                Locale.ROOT, query, suspect.greetedId(), other.session().greetedId(), silentSeconds, askedSeconds);
-        return other.send("BEGIN; SET LOCAL ROLE NONE; SET LOCAL search_path = pg_catalog; " + text + "; COMMIT")
-                .doOnError(e -> other.markUnusable());
+                Locale.ROOT, query, suspect.greetedId(), other.line().greetedId(), silentSeconds, askedSeconds);
+        return other.send("BEGIN; SET LOCAL ROLE NONE; SET LOCAL search_path = pg_catalog; " + text + "; COMMIT");
     }
 }
