@@ -59,9 +59,7 @@ public final class DedicatedConnection {
     /** Runs a statement on a connection from {@link #get}, with the timeout. Cancelling does not stop the statement. */
     public <T> Mono<T> send(Connection connection, Mono<T> statement) {
         Mono<T> answered = timeouts.limit(statement)
-                .doOnError(
-                        TimeoutException.class,
-                        silent -> PooledConnections.wire(connection).ifPresent(Wire::reset))
+                .doOnError(TimeoutException.class, silent -> PooledConnections.reset(connection))
                 .onErrorResume(isUnusable, e -> drop(connection).then(abandon(connection, e)));
         return Mono.fromFuture(turns.take(answered)::toFuture, true);
     }

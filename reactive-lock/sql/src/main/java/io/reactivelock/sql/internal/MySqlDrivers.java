@@ -9,24 +9,19 @@ import io.r2dbc.spi.ConnectionFactory;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
  * The parts of r2dbc-mysql and r2dbc-mariadb that R2DBC has no method for. Both drivers are optional, so this class uses
- * reflection. A version with other members counts as a driver without the part.
+ * reflection. A wrapper or a version that hides a part causes a warning.
  */
 public final class MySqlDrivers {
-    private static final String MYSQL_CONNECTION = "io.asyncer.r2dbc.mysql.MySqlSimpleConnection";
+    private static final String R2DBC_MYSQL = "io.asyncer.r2dbc.mysql.";
 
     /** The time for an orderly close, which spares the server's log a warning. */
     private static final Duration ORDERLY = Duration.ofMillis(250);
-
-    private static final Logger LOG = Loggers.getLogger(MySqlDrivers.class);
-    private static final AtomicBoolean WARNED = new AtomicBoolean();
 
     private MySqlDrivers() {}
 
@@ -37,7 +32,7 @@ public final class MySqlDrivers {
      */
     public static void repairQueue(Connection connection) {
         Connection bare = PooledConnections.bare(connection);
-        if (!bare.getClass().getName().startsWith("io.asyncer.r2dbc.mysql.")) {
+        if (!isOfR2dbcMySql(bare) && !wrapsR2dbcMySql(bare)) {
             return;
         }
         try {
@@ -50,12 +45,20 @@ public final class MySqlDrivers {
                 }
             }
         } catch (ReflectiveOperationException | RuntimeException otherVersion) {
-            if (WARNED.compareAndSet(false, true)) {
-                LOG.warn(
-                        "Could not make the request queue of this version of r2dbc-mysql thread-safe, so a statement may"
-                                + " hang when two threads use one connection. Use version 1.4.3, or r2dbc-mariadb.",
-                        otherVersion);
-            }
+            HiddenPart.REQUEST_QUEUE.warnOnce(bare);
+        }
+    }
+
+    private static boolean isOfR2dbcMySql(Object part) {
+        return part.getClass().getName().startsWith(R2DBC_MYSQL);
+    }
+
+    /** A wrapper that does not implement {@code Wrapped} still passes on the driver's metadata. */
+    private static boolean wrapsR2dbcMySql(Connection bare) {
+        try {
+            return !(bare instanceof BridgedConnection) && isOfR2dbcMySql(bare.getMetadata());
+        } catch (RuntimeException noMetadata) {
+            return false;
         }
     }
 
@@ -67,8 +70,8 @@ public final class MySqlDrivers {
         Mono<Void> close = Mono.defer(() -> Mono.from(connection.close()));
         Mono<Void> cut = Mono.defer(() -> ofField(connection, "client", "forceClose")
                 .map(closing -> ((Mono<?>) closing).then())
-                .orElse(close));
-        return connection.getClass().getName().equals(MYSQL_CONNECTION) ? close.timeout(ORDERLY, cut) : close;
+                .orElseGet(() -> close.doFirst(() -> HiddenPart.FORCED_CLOSE.warnOnce(connection))));
+        return isOfR2dbcMySql(connection) ? close.timeout(ORDERLY, cut) : close;
     }
 
     /** Tells whether an error without a number reports a broken connection. */
@@ -81,9 +84,14 @@ public final class MySqlDrivers {
     /** Returns the session id in the server's greeting, or -1. A proxy that understands SQL sends an id of its own. */
     public static long greetedId(Connection connection) {
         Connection bare = PooledConnections.bare(connection);
-        if (bare instanceof BridgedConnection bridged) {
-            return bridged.greetedId();
+        long id = bare instanceof BridgedConnection bridged ? bridged.greetedId() : greetedIdOfDriver(bare);
+        if (id < 0) {
+            HiddenPart.SESSION_ID.warnOnce(bare);
         }
+        return id;
+    }
+
+    private static long greetedIdOfDriver(Connection bare) {
         return ofField(bare, "client", "getContext")
                 .flatMap(context -> call(context.getClass(), context, "getConnectionId"))
                 .or(() -> call(bare.getClass(), bare, "getThreadId"))
@@ -93,8 +101,11 @@ public final class MySqlDrivers {
 
     /** Tells whether r2dbc-mariadb runs an open transaction again after a lost connection. */
     public static boolean replaysTransactions(ConnectionFactory factory) {
-        return ofField(PooledConnections.bare(factory), "configuration", "isTransactionReplay")
-                .filter(Boolean.TRUE::equals)
-                .isPresent();
+        ConnectionFactory bare = PooledConnections.bare(factory);
+        Optional<Object> replays = ofField(bare, "configuration", "isTransactionReplay");
+        if (replays.isEmpty() && factory.getMetadata().getName().equalsIgnoreCase("MariaDB")) {
+            HiddenPart.TRANSACTION_REPLAY.warnOnce(bare);
+        }
+        return replays.filter(Boolean.TRUE::equals).isPresent();
     }
 }

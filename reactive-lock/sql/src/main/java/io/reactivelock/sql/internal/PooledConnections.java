@@ -41,6 +41,11 @@ public final class PooledConnections {
                 .flatMap(NettyWire::ofReactor);
     }
 
+    /** Drops the requests that a silent connection has not delivered, or warns if its socket is hidden. (A14) */
+    static void reset(Connection connection) {
+        wire(connection).ifPresentOrElse(Wire::reset, () -> HiddenPart.SOCKET.warnOnce(bare(connection)));
+    }
+
     /** Interrupts a statement on PostgreSQL. If a wrapper hides the driver, the statement ends by itself. */
     public static Mono<Void> cancelRequest(Connection connection) {
         return PostgresDrivers.cancelRequest(bare(connection));
@@ -96,8 +101,7 @@ public final class PooledConnections {
      * return.
      */
     public static Mono<Void> abort(Connection connection, ReplyTimeouts timeouts) {
-        return discard(bare(connection), timeouts)
-                .doFirst(() -> wire(connection).ifPresent(Wire::reset));
+        return discard(bare(connection), timeouts).doFirst(() -> reset(connection));
     }
 
     /**

@@ -27,7 +27,9 @@ public final class PostgresDrivers {
         if (bare instanceof BridgedConnection bridged) {
             return bridged.cancelRequest();
         }
-        return HAS_R2DBC && bare instanceof PostgresqlConnection driver ? driver.cancelRequest() : Mono.empty();
+        return HAS_R2DBC && bare instanceof PostgresqlConnection driver
+                ? driver.cancelRequest()
+                : Mono.fromRunnable(() -> HiddenPart.INTERRUPT.warnOnce(bare));
     }
 
     /**
