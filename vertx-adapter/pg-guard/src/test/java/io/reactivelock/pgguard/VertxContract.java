@@ -163,6 +163,21 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
         connection.close().await();
     }
 
+    /** A future carries no context, so the work names its other lease itself. */
+    @Test
+    void aWorkChecksASecondLeaseOnItsConnection() {
+        String other = Database.resource();
+        Supplier<Future<?>> transfer = () -> future.write(
+                resource, first, tx -> future.check(tx, other, first).compose(checked -> write(tx)));
+        future.advance(Map.of(resource, first, other, first)).await();
+
+        transfer.get().await();
+        future.advance(other, second).await();
+
+        assertThatThrownBy(() -> transfer.get().await()).isInstanceOf(StaleTokenException.class);
+        assertThat(written()).isOne();
+    }
+
     @Test
     void failsWorkThatReturnsNoFuture() { // G7
         assertThatThrownBy(() ->

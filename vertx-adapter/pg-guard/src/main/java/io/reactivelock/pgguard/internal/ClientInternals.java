@@ -16,8 +16,10 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import reactor.util.Loggers;
 
 /**
  * Facts and actions for which the SQL client has no public method. Reflection is needed because Vert.x 5.0 and 5.1
@@ -36,7 +38,18 @@ public final class ClientInternals {
 
     private static final Class<?> CONNECTION = connectionType();
 
+    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
     private ClientInternals() {}
+
+    /** Warns once for each class of an object that hides a part, and names the protection that is lost with it. */
+    static void warnOnce(Object owner, String partAndEffect) {
+        String event = owner.getClass().getName() + " hides " + partAndEffect;
+        if (WARNED.add(event)) {
+            Loggers.getLogger(ClientInternals.class)
+                    .warn("{}. Pass the client's own pool without a wrapper, on Vert.x 4.5 to 5.2.", event);
+        }
+    }
 
     private static Class<?> connectionType() {
         for (String folder : List.of("internal", "impl")) {
@@ -66,10 +79,16 @@ public final class ClientInternals {
             for (int depth = 0; depth < 8 && !(layer instanceof Integer); depth++) {
                 layer = inner(layer);
             }
-            return layer instanceof Integer size ? size : 0;
+            if (layer instanceof Integer size) {
+                return size;
+            }
         } catch (ReflectiveOperationException | InaccessibleObjectException hidden) {
-            return 0;
+            LOG.log(Level.TRACE, "The pool hides its size", hidden);
         }
+        warnOnce(
+                pool,
+                "its size, so requests with an idempotency key can take all connections unless you set maxRunning");
+        return 0;
     }
 
     /** Returns the next of the client's layers around the size of a pool. Their number depends on the version. */
@@ -135,7 +154,8 @@ public final class ClientInternals {
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
             LOG.log(
                     Level.WARNING,
-                    "Could not close an unusable database connection. The pool has lost one connection",
+                    "Could not close an unusable database connection. The pool has lost one connection. Give the"
+                            + " guard a pool that does not wrap its connections",
                     e);
         }
     }

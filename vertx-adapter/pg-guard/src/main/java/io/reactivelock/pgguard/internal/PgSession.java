@@ -56,7 +56,11 @@ final class PgSession extends ClientSession {
     @Override
     public Mono<Void> interrupt() {
         wasInterrupted = true;
-        return connection() instanceof PgConnection pg ? Futures.toMono(pg.cancelRequest()) : Mono.empty();
+        return connection() instanceof PgConnection pg
+                ? Futures.toMono(pg.cancelRequest())
+                : Mono.fromRunnable(() -> ClientInternals.warnOnce(
+                        connection(),
+                        "its cancel request, so an abandoned statement keeps its row locks until it ends by itself"));
     }
 
     /** The client does not wait until the server has read a cancel request, which could hit the next borrower. */

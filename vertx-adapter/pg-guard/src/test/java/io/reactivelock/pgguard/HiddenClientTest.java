@@ -1,0 +1,69 @@
+package io.reactivelock.pgguard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.pgguard.internal.ClientInternals;
+import io.reactivelock.pgguard.internal.ClientPool;
+import io.vertx.core.Future;
+import io.vertx.sqlclient.Pool;
+import io.vertx.sqlclient.SqlConnection;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
+
+/** An application's wrappers around a pool and its connections. The contracts test the bare client, on real servers. */
+@Isolated("replaces the loggers")
+class HiddenClientTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private final TestLogger log = new TestLogger();
+
+    /** Each test has its own class of a wrapper, because a warning appears once for each class. */
+    private final ClassLoader loader = new ClassLoader(getClass().getClassLoader()) {};
+
+    private final Pool pool = wrapper(Pool.class, Future.succeededFuture(wrapper(SqlConnection.class, null)));
+
+    @BeforeEach
+    void listen() {
+        Loggers.useCustomLoggers(name -> log);
+    }
+
+    @AfterEach
+    void restoreTheLoggers() {
+        Loggers.resetLoggerFactory();
+    }
+
+    @Test
+    void warnsOnceOfAHiddenSocketAndAHiddenCancelRequest() { // A14, G12
+        for (int i = 0; i < 2; i++) {
+            SqlSession<?> session =
+                    Objects.requireNonNull(new ClientPool(pool, false).borrow().block(PATIENCE));
+            session.interrupt().block(PATIENCE);
+            session.cut();
+        }
+
+        assertThat(log.getErrContent())
+                .containsOnlyOnce("hides its socket")
+                .containsOnlyOnce("hides its cancel request");
+    }
+
+    @Test
+    void warnsOnceOfAHiddenSize() {
+        assertThat(ClientInternals.maxSize(pool)).isZero();
+        assertThat(ClientInternals.maxSize(pool)).isZero();
+
+        assertThat(log.getErrContent()).containsOnlyOnce("hides its size");
+    }
+
+    private <T> T wrapper(Class<T> type, @Nullable Object answer) {
+        return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, (self, method, values) -> answer));
+    }
+}
