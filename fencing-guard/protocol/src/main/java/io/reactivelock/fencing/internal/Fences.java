@@ -55,6 +55,13 @@ public interface Fences {
     /** Returns the form of a guarded transaction, which records the operation unless it is null. */
     GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation);
 
+    /**
+     * Extends a write by the other leases of its chain, whose tokens are advanced. The transaction enters their
+     * resources, and locks none of their fences, because it would then wait for the holder's own writes. (E23)
+     */
+    GuardTransaction.Form entering(
+            GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others);
+
     /** Returns the forms of guarded transactions that also advance the fence, or null if a separate advance is due. */
     @Nullable
     BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites();

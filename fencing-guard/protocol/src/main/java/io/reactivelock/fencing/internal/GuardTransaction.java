@@ -3,9 +3,11 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,7 @@ public final class GuardTransaction<C> {
     private boolean refusesEndings;
     private boolean hasLockTimeout;
     private @Nullable Sql last;
+    private Mono<Void> cleanUp = Mono.empty();
     private boolean hasFailedWork;
     private boolean explainsLoss;
 
@@ -47,7 +50,24 @@ public final class GuardTransaction<C> {
     public record Form(
             String what,
             Function<GuardTransaction<?>, Mono<Boolean>> open,
-            Function<GuardTransaction<?>, Mono<?>> commit) {}
+            Function<GuardTransaction<?>, Mono<?>> commit) {
+
+        /** Adds a step between the begin and the work. */
+        public Form afterOpen(Function<GuardTransaction<?>, Mono<Void>> step) {
+            return new Form(
+                    what,
+                    transaction -> open.apply(transaction).delayUntil(isToRun -> step.apply(transaction)),
+                    commit);
+        }
+
+        /** Adds a step between the work and the commit. */
+        public Form beforeCommit(Function<GuardTransaction<?>, Mono<Void>> step) {
+            return new Form(
+                    what,
+                    open,
+                    transaction -> step.apply(transaction).then(Mono.defer(() -> commit.apply(transaction))));
+        }
+    }
 
     GuardTransaction(Form form, Link<C> link, CallRunner<C> runner, Context context) {
         this.form = form;
@@ -123,6 +143,18 @@ public final class GuardTransaction<C> {
         last = statement;
     }
 
+    /** Fails unless each token is the highest of its resource. This step locks nothing. */
+    public Mono<Void> compare(SortedMap<String, FencingToken> tokens, Function<String, FenceCall> highestToken) {
+        return new Successors(tokens).compare(resource -> link.row(highestToken.apply(resource)));
+    }
+
+    /** Sets a step that restores the session after the commit or the rollback. A failure only costs the connection. */
+    public void cleanUpWith(Mono<Void> step) {
+        cleanUp = Mono.defer(() -> link.isUnusable() ? Mono.empty() : step)
+                .doOnError(e -> link.markUnusable())
+                .onErrorComplete();
+    }
+
     /** Sends a commit, behind the statement of {@link #sendWithCommit}. */
     public Mono<Reply> sendCommit(String commit) {
         return last == null ? link.send(commit) : Link.pipeline(link.send(last), link.send(commit));
@@ -143,7 +175,7 @@ public final class GuardTransaction<C> {
                 .doOnNext(isToRun -> link.forbidRepeat())
                 .flatMap(isToRun -> isToRun ? body.apply(this) : Mono.empty())
                 .singleOptional()
-                .flatMap(value -> commit().then(Mono.justOrEmpty(value)))
+                .flatMap(value -> commit().then(cleanUp).then(Mono.justOrEmpty(value)))
                 .onErrorResume(this::rollBack);
     }
 
@@ -210,6 +242,7 @@ public final class GuardTransaction<C> {
     private <T> Mono<T> rollBack(Throwable failure) {
         return (link.isCancelled() ? Mono.<Void>empty() : interrupts.end())
                 .then(Mono.defer(() -> link.isUnusable() ? Mono.empty() : dialect.rollBack(link)))
+                .then(cleanUp)
                 .thenReturn(failure)
                 .onErrorResume(e -> Mono.just(notRolledBack(failure, e)))
                 .delayUntil(reported -> interrupts.end())

@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -19,6 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * The guard on any driver and database. It rejects a call that would wait for itself, and reports to the observer.
@@ -50,6 +53,7 @@ public final class SqlGuard<C> {
     private final CallRunner<C> runner;
     private final Fences fences;
     private final Leases leases;
+    private final FencedLeases<C> chains;
     private final GuardObservation observation;
 
     /**
@@ -58,7 +62,17 @@ public final class SqlGuard<C> {
      * @param database the application's pool, which identifies the fences
      */
     public SqlGuard(Object database, CallRunner<C> runner, Leases leases) {
+        this(database, runner, leases, new FencedLeases<>());
+    }
+
+    /**
+     * Creates a guard for a client whose own connections are not fenced.
+     *
+     * @param chains the leases that each write enters besides its own, if its Context has them
+     */
+    public SqlGuard(Object database, CallRunner<C> runner, Leases leases, FencedLeases<C> chains) {
         this.database = database;
+        this.chains = chains;
         this.runner = runner;
         this.leases = leases;
         this.fences = runner.dialect().fences(runner, leases);
@@ -90,7 +104,8 @@ public final class SqlGuard<C> {
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
         Mono<Void> advance = advanced(outside(resource, token, call.what(), call.result()), resource, token);
-        return runner.fenced().isUsed() ? advance.doOnSuccess(done -> fenced(resource, token)) : advance;
+        boolean isRecorded = runner.fenced().isUsed() || chains.isUsed();
+        return isRecorded ? advance.doOnSuccess(done -> fenced(resource, token)) : advance;
     }
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
@@ -156,7 +171,10 @@ public final class SqlGuard<C> {
                         return work.apply(connection);
                     })
                     .onErrorMap(
-                            StaleTokenException.class, stale -> hasBegun.get() ? stale : grant.advanceFailed(stale));
+                            StaleTokenException.class,
+                            stale -> hasBegun.get() || !stale.resource().equals(resource)
+                                    ? stale
+                                    : grant.advanceFailed(stale));
         });
     }
 
@@ -166,10 +184,23 @@ public final class SqlGuard<C> {
             FencingToken token,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         Function<C, Publisher<T>> marked = new NestedWriteCheck(database, resource).mark(work);
-        return outside(resource, token, form.what(), runner.run(form, transaction -> {
-            transaction.holds(token);
-            return transaction.lend(marked);
-        }));
+        Mono<T> write =
+                Mono.deferContextual(context -> runner.run(inChain(form, resource, token, context), transaction -> {
+                    transaction.holds(token);
+                    return transaction.lend(marked);
+                }));
+        return outside(resource, token, form.what(), write);
+    }
+
+    private GuardTransaction.Form inChain(
+            GuardTransaction.Form form, String resource, FencingToken token, ContextView context) {
+        FencedLeases.Chain<C> chain = chains.in(context);
+        if (chain == null) {
+            return form;
+        }
+        SortedMap<String, FencingToken> others = new TreeMap<>(chain.tokens());
+        others.remove(resource);
+        return others.isEmpty() ? form : fences.entering(form, resource, token, others);
     }
 
     /** Validates a statement, for callers that learn the resource and token later. */
@@ -189,6 +220,7 @@ public final class SqlGuard<C> {
     /** Records that the fence has a lease's token, so that the application's own writes under that lease are checked. */
     public void fenced(String resource, FencingToken token) {
         runner.fenced().advanced(this, resource, token);
+        chains.advanced(this, resource, token);
     }
 
     /** Returns the effects of an application's text, behind those of the earlier texts of its batch. */

@@ -26,6 +26,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -184,6 +185,29 @@ final class MySqlFences implements Fences {
                         .onErrorMap(e -> errors.ofFence(what, resource, token, e))
                         .map(reply -> MySqlDialect.begun(transaction, reply)),
                 transaction -> dialect.commit(transaction.link(), what));
+    }
+
+    /**
+     * An entry holds no token, so a check precedes the commit. It also replaces the id by which an enforced table
+     * recognises the transaction, so the write's own token passes again.
+     */
+    @Override
+    public GuardTransaction.Form entering(
+            GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
+        String what = write.what();
+        Function<Link<?>, Entries> entries = link -> entries(link, what, others, new SessionNotes());
+        return write.afterOpen(transaction -> {
+                    Link<?> link = transaction.link();
+                    Entries entry = entries.apply(link);
+                    transaction.cleanUpWith(Mono.defer(() -> entry.rollBack(Mono.empty())));
+                    return entry.open(new TreeMap<>())
+                            .then(link.send(fence.check(resource, token, lease(transaction.context(), token))))
+                            .then(transaction.compare(others, entry::highestToken));
+                })
+                .beforeCommit(transaction -> transaction
+                        .link()
+                        .limit(entries.apply(transaction.link()).check())
+                        .onErrorMap(e -> errors.own(what, Stage.OPEN, e)));
     }
 
     /** Only a separate advance ends the session of a paused holder. (E13) */

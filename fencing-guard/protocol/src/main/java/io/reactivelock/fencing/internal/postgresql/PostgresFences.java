@@ -185,6 +185,17 @@ final class PostgresFences implements Fences {
                 PostgresFence.commit());
     }
 
+    /** An entry keeps its token the highest until the transaction ends, so the commit needs no check. */
+    @Override
+    public GuardTransaction.Form entering(
+            GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
+        return write.afterOpen(transaction -> {
+            Link<?> link = transaction.link();
+            return link.limit(
+                    entries(link, write.what(), others, new SessionNotes()).check());
+        });
+    }
+
     @Override
     public BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites() {
         return this::advancingWrite;
