@@ -16,6 +16,13 @@
     <vertx.version>${quarkus-lts.vertx.version}</vertx.version>
     <netty.version>${quarkus-lts.netty.version}</netty.version>
     <mutiny.version>${quarkus-lts.mutiny.version}</mutiny.version>
+    <!-- for the nightly runs on Vert.x 5 -->
+    <vertx-5.version>5.2.3</vertx-5.version>
+    <vertx-4.jars>io.vertx:*,io.netty:*,com.fasterxml.*:*,io.smallrye.common:*,*:mutiny</vertx-4.jars>
+    <hibernate-3.jars>org.hibernate.*:*,jakarta.*:*,org.jboss.logging:*</hibernate-3.jars>
+    <hibernate-reactive-4.version>4.2.1.Final</hibernate-reactive-4.version>
+    <quarkus-4.hibernate-reactive.version>5.1.0.CR3</quarkus-4.hibernate-reactive.version>
+    <quarkus-4.hibernate-accessor.version>0.1.0</quarkus-4.hibernate-accessor.version>
   </properties>
 
   <dependencies>
@@ -126,4 +133,120 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Runs the same classes and all their tests on Vert.x 5 too. -->
+    <profile>
+      <id>nightly</id>
+      <activation>
+        <property>
+          <name>nightly</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <!-- Version 4.2 keeps its sessions in the common map of a context. -->
+              <execution>
+                <id>hibernate-reactive-4</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <reportNameSuffix>hibernate-reactive-4</reportNameSuffix>
+                  <groups combine.self="override">any() | none()</groups>
+                  <classpathDependencyExcludes>${vertx-4.jars},${hibernate-3.jars}</classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>io.vertx</groupId>
+                      <artifactId>vertx-pg-client</artifactId>
+                      <version>${vertx-5.version}</version>
+                      <exclusions>
+                        <exclusion>
+                          <groupId>com.ongres.scram</groupId>
+                          <artifactId>*</artifactId>
+                        </exclusion>
+                      </exclusions>
+                    </dependency>
+                    <dependency>
+                      <groupId>io.vertx</groupId>
+                      <artifactId>vertx-mysql-client</artifactId>
+                      <version>${vertx-5.version}</version>
+                    </dependency>
+                    <dependency>
+                      <groupId>org.hibernate.reactive</groupId>
+                      <artifactId>hibernate-reactive-core</artifactId>
+                      <version>${hibernate-reactive-4.version}</version>
+                      <exclusions>
+                        <exclusion>
+                          <groupId>io.vertx</groupId>
+                          <artifactId>*</artifactId>
+                        </exclusion>
+                      </exclusions>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+              <!-- Version 5 has its own slot and other packages. As in Quarkus 4, no accessor needs Byte Buddy. -->
+              <execution>
+                <id>hibernate-reactive-5</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <reportNameSuffix>hibernate-reactive-5</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <hibernate.accessor.strategy>reflection</hibernate.accessor.strategy>
+                  </systemPropertyVariables>
+                  <groups combine.self="override">any() | none()</groups>
+                  <classpathDependencyExcludes>${vertx-4.jars},${hibernate-3.jars}</classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>io.vertx</groupId>
+                      <artifactId>vertx-pg-client</artifactId>
+                      <version>${vertx-5.version}</version>
+                      <exclusions>
+                        <exclusion>
+                          <groupId>com.ongres.scram</groupId>
+                          <artifactId>*</artifactId>
+                        </exclusion>
+                      </exclusions>
+                    </dependency>
+                    <dependency>
+                      <groupId>io.vertx</groupId>
+                      <artifactId>vertx-mysql-client</artifactId>
+                      <version>${vertx-5.version}</version>
+                    </dependency>
+                    <dependency>
+                      <groupId>org.hibernate.reactive</groupId>
+                      <artifactId>hibernate-reactive-core</artifactId>
+                      <version>${quarkus-4.hibernate-reactive.version}</version>
+                      <exclusions>
+                        <exclusion>
+                          <groupId>io.vertx</groupId>
+                          <artifactId>*</artifactId>
+                        </exclusion>
+                        <exclusion>
+                          <groupId>org.hibernate.accessor</groupId>
+                          <artifactId>*</artifactId>
+                        </exclusion>
+                      </exclusions>
+                    </dependency>
+                    <dependency>
+                      <groupId>org.hibernate.accessor</groupId>
+                      <artifactId>hibernate-accessor</artifactId>
+                      <version>${quarkus-4.hibernate-accessor.version}</version>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -49,6 +49,8 @@ public interface MutinyLockClient {
      *
      * @param client the underlying client, which is closed with this client
      * @return the client
+     * @throws IllegalStateException if the application has Hibernate Reactive, on a version of Vert.x that hides its
+     *     transactions
      */
     static MutinyLockClient create(LockClient client) {
         return new ReactorLockClient(client);
@@ -97,7 +99,7 @@ public interface MutinyLockClient {
      * the result fails with {@link LeaseLostException}. Failures of {@link #acquire} and of the work pass through. The
      * result also fails if the function throws or returns null.
      *
-     * <p>Inside a transaction of Hibernate Reactive 3, the call fails with {@link IllegalStateException}. It would
+     * <p>Inside a transaction of Hibernate Reactive, the call fails with {@link IllegalStateException}. It would
      * release the lock before the commit, so the next holder would read old data.
      *
      * <p>The work finds the lease in its Mutiny {@link MutinyLease#current context}. That context is a copy of the

@@ -20,6 +20,7 @@ final class ReactorLockClient implements MutinyLockClient {
 
     ReactorLockClient(LockClient client) {
         this.client = Objects.requireNonNull(client, "client");
+        Caller.checkLibraries();
     }
 
     @Override
@@ -37,8 +38,9 @@ final class ReactorLockClient implements MutinyLockClient {
         Function<Lease, Uni<? extends T>> body =
                 body(request, work, Uni.createFrom().<T>nullItem());
         return Caller.uni(caller -> caller.isInTransaction()
-                ? Mono.error(inTransaction(request))
-                : client.withLock(request, lease -> caller.<T>work(() -> body.apply(lease))));
+                .flatMap(isInside -> isInside
+                        ? Mono.error(inTransaction(request))
+                        : client.withLock(request, lease -> caller.<T>work(() -> body.apply(lease)))));
     }
 
     @Override
@@ -46,8 +48,9 @@ final class ReactorLockClient implements MutinyLockClient {
         Function<Lease, Uni<? extends T>> body =
                 body(request, work, Uni.createFrom().<T>nullItem());
         return Caller.uni(caller -> caller.isInTransaction()
-                ? Mono.error(inTransaction(request))
-                : client.tryWithLock(request, lease -> caller.<T>work(() -> body.apply(lease))));
+                .flatMap(isInside -> isInside
+                        ? Mono.error(inTransaction(request))
+                        : client.tryWithLock(request, lease -> caller.<T>work(() -> body.apply(lease)))));
     }
 
     @Override
@@ -55,8 +58,9 @@ final class ReactorLockClient implements MutinyLockClient {
         Function<Lease, Multi<? extends T>> body =
                 body(request, work, Multi.createFrom().<T>empty());
         return Caller.multi(caller -> caller.isInTransaction()
-                ? Flux.error(inTransaction(request))
-                : client.withLockMany(request, lease -> caller.<T>workMany(() -> body.apply(lease))));
+                .flatMapMany(isInside -> isInside
+                        ? Flux.error(inTransaction(request))
+                        : client.withLockMany(request, lease -> caller.<T>workMany(() -> body.apply(lease)))));
     }
 
     @Override

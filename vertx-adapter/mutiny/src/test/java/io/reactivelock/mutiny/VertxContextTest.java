@@ -16,14 +16,18 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.spi.context.storage.ContextLocal;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -33,6 +37,8 @@ class VertxContextTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest REQUEST =
             LockRequest.of("lock").waitTime(PATIENCE).leaseTime(PATIENCE);
+
+    private static final ContextLocal<Object> OF_QUARKUS = ContextLocal.registerLocal(Object.class);
 
     private final Vertx vertx = Vertx.vertx();
     private final Context request = ((ContextInternal) vertx.getOrCreateContext()).duplicate();
@@ -61,6 +67,23 @@ class VertxContextTest {
                 .assertItem("done");
 
         assertThat(events).containsExactly("call", "subscribe", "item");
+    }
+
+    /** Quarkus 4 keeps its marks in a slot of their own, as Hibernate Reactive 5 does with its sessions. */
+    @ParameterizedTest
+    @ValueSource(strings = {"hibernate.reactive.methodTransactional", "reactive.transaction.active"})
+    void rejectsALockInsideATransactionalMethodOfQuarkus(String mark) {
+        Uni<Void> lock = locks.withLock(
+                LockRequest.of("free").waitTime(PATIENCE),
+                lease -> Uni.createFrom().voidItem());
+
+        request.putLocal(OF_QUARKUS, Map.of(mark, true));
+        on(request, () -> subscribe(lock))
+                .awaitFailure(PATIENCE)
+                .assertFailedWith(IllegalStateException.class, "would be released before the transaction");
+
+        request.putLocal(OF_QUARKUS, Map.of());
+        on(request, () -> subscribe(lock)).awaitItem(PATIENCE).assertCompleted();
     }
 
     @Test

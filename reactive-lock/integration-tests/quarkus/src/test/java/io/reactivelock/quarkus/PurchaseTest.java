@@ -83,15 +83,24 @@ class PurchaseTest {
     })
     void storesNoMistakeAndServesTheNextBuyer(String mistake, String reason) throws Exception {
         stock(mistake);
-        HttpRequest request = HttpRequest.newBuilder(shop.resolve("/mistakes/" + mistake + "/" + mistake))
-                .timeout(PATIENCE)
-                .build();
 
-        String reply = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        String reply = get("/mistakes/" + mistake + "/" + mistake);
 
         assertTrue(reply.contains(reason), reply);
         assertEquals(200, buy(mistake).get(PATIENCE.toSeconds(), TimeUnit.SECONDS));
         assertEquals(UNITS - 1, units(mistake));
+    }
+
+    @Test
+    void transfersUnderTwoLocksUnlessTheOuterLeaseIsStale() throws Exception {
+        stock("left");
+        stock("right");
+
+        assertEquals("moved", get("/transfers/left/right"));
+        String late = get("/transfers/left/right?stale=true");
+
+        assertTrue(late.contains("StaleTokenException"), late);
+        assertEquals(List.of(UNITS - 1, UNITS + 1), List.of(units("left"), units("right")));
     }
 
     @Test
@@ -125,6 +134,12 @@ class PurchaseTest {
                 .atMost(PATIENCE);
 
         assertEquals(request.name(), found);
+    }
+
+    private String get(String path) throws Exception {
+        HttpRequest request =
+                HttpRequest.newBuilder(shop.resolve(path)).timeout(PATIENCE).build();
+        return client.send(request, HttpResponse.BodyHandlers.ofString()).body();
     }
 
     /** Retries when the server asks for a retry. */

@@ -7,7 +7,6 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.internal.Caller;
 import io.smallrye.mutiny.Uni;
-import io.vertx.core.impl.ContextInternal;
 import java.util.Objects;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
@@ -15,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Guarded transactions for Hibernate Reactive 3 and Panache. Thread-safe; needs no closing. {@link MutinyFencingGuard}
- * describes threads and failures.
+ * Guarded transactions for Hibernate Reactive and Panache, on Vert.x 4 or 5. Thread-safe; needs no closing. {@link
+ * MutinyFencingGuard} describes threads, failures, and writes under several locks.
  *
  * <p>Each write has a new session, so it sees no entity that was loaded before the lock. The work runs on a copy of the
  * subscriber's Vert.x context, where that session is the current one. Panache, {@code @WithTransaction} and {@code
@@ -32,6 +31,7 @@ public final class FencedSessions {
 
     private FencedSessions(MutinyFencingGuard guard, Mutiny.SessionFactory factory) {
         this.guard = Objects.requireNonNull(guard, "guard");
+        Caller.checkLibraries();
         this.unit = new PersistenceUnit(Objects.requireNonNull(factory, "factory"), guard.pool());
     }
 
@@ -41,6 +41,7 @@ public final class FencedSessions {
      * @param guard the guard on the pool of that unit; each session uses a connection of this pool
      * @param factory the unit's session factory, which must have one tenant
      * @return the guarded transactions
+     * @throws IllegalStateException if this version of Hibernate Reactive or Vert.x lacks a part that they need
      */
     public static FencedSessions create(MutinyFencingGuard guard, Mutiny.SessionFactory factory) {
         return new FencedSessions(guard, factory);
@@ -109,21 +110,22 @@ public final class FencedSessions {
                 resource,
                 token,
                 operation,
-                handle -> SessionTransaction.current().run(handle, body));
+                handle -> SessionTransaction.current().chain(transaction -> transaction.run(handle, body)));
         Uni<T> call = Caller.uni(caller -> caller.isInTransaction()
-                ? Mono.error(new IllegalStateException("the write to '" + resource + "' opens its own transaction, and"
-                        + " would not guard the one around it; remove that transaction, or open it inside the write"))
-                : caller.work(() -> new SessionTransaction(unit, ownContext()).around(write)));
+                .flatMap(isInside -> isInside
+                        ? Mono.error(inTransaction(resource))
+                        : caller.work(() -> new SessionTransaction(unit, ownContext()).around(write))));
         // gives a context to a subscriber without one, so that its next step does not run on the write's own
         return call.runSubscriptionOn(unit.contexts());
     }
 
+    private static IllegalStateException inTransaction(String resource) {
+        return new IllegalStateException("the write to '" + resource + "' opens its own transaction, and would not"
+                + " guard the one around it; remove that transaction, or open it inside the write");
+    }
+
     /** Copies the request's data, such as its CDI scope. The write's session then outlasts the write only there. */
-    private static ContextInternal ownContext() {
-        ContextInternal caller = ContextInternal.current();
-        ContextInternal own = caller.duplicate();
-        own.localContextData().putAll(caller.localContextData());
-        own.localContextData().keySet().removeIf(key -> key instanceof String name && name.startsWith(ON_DEMAND));
-        return own;
+    private static Caller ownContext() {
+        return Caller.onCopy(key -> key instanceof String name && name.startsWith(ON_DEMAND));
     }
 }

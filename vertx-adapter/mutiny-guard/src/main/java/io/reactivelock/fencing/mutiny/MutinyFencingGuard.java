@@ -8,6 +8,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.mutiny.MutinyLease;
@@ -19,7 +20,11 @@ import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.infrastructure.Infrastructure;
 import io.vertx.mutiny.sqlclient.Pool;
 import io.vertx.mutiny.sqlclient.SqlConnection;
+import java.lang.ref.WeakReference;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +37,10 @@ import reactor.core.publisher.Mono;
  * <p>Take the lock with {@link #withLock}, and read and write inside {@link #write(MutinyLease, Function)} or {@link
  * FencedSessions#write(MutinyLease, Function)}. {@code docs/quarkus.md} shows an application.
  *
+ * <p>A write checks its own token, and each lease in its Mutiny context that a guard on this pool has advanced, as
+ * {@link #withLock} does. Under two locks, it can therefore change the enforced rows of both, and fails if either lease
+ * is stale.
+ *
  * <p>Each subscription is a separate call. Its work and its result stay on the subscriber's Vert.x context. Invalid
  * arguments throw. A rejected token fails with {@link StaleTokenException}, and a failure of the guard with {@link
  * FencingGuardException}. Failures of your work pass through. The guard waits {@link
@@ -39,6 +48,10 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public final class MutinyFencingGuard {
+    /** By pool, so that a write knows the leases that another guard on that pool has advanced. */
+    private static final Map<io.vertx.sqlclient.Pool, WeakReference<FencedLeases<io.vertx.sqlclient.SqlConnection>>>
+            CHAINS = new WeakHashMap<>();
+
     private final io.vertx.sqlclient.Pool pool;
     private final FencingGuardOptions options;
     private final SqlGuard<io.vertx.sqlclient.SqlConnection> guard;
@@ -47,7 +60,15 @@ public final class MutinyFencingGuard {
         this.pool = pool;
         this.options = Objects.requireNonNull(options, "options");
         ClientPool driver = new ClientPool(pool, ClientInternals.isMySql(pool));
-        this.guard = new SqlGuard<>(pool, new CallRunner<>(driver, options), Leases.IN_CONTEXT);
+        this.guard = new SqlGuard<>(pool, new CallRunner<>(driver, options), Leases.IN_CONTEXT, chainsOf(pool));
+    }
+
+    private static synchronized FencedLeases<io.vertx.sqlclient.SqlConnection> chainsOf(io.vertx.sqlclient.Pool pool) {
+        var chains =
+                Optional.ofNullable(CHAINS.get(pool)).map(WeakReference::get).orElseGet(FencedLeases::new);
+        chains.use();
+        CHAINS.put(pool, new WeakReference<>(chains));
+        return chains;
     }
 
     /**

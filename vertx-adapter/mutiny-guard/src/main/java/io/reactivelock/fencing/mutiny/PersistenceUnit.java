@@ -4,34 +4,82 @@ import io.smallrye.mutiny.Uni;
 import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
-import org.hibernate.engine.creation.internal.SessionCreationOptions;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hibernate.SessionFactory;
+import org.hibernate.engine.jdbc.spi.JdbcServices;
 import org.hibernate.engine.jdbc.spi.SqlExceptionHelper;
 import org.hibernate.engine.jdbc.spi.SqlStatementLogger;
-import org.hibernate.internal.SessionFactoryImpl;
-import org.hibernate.reactive.context.impl.BaseKey;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.reactive.common.spi.Implementor;
+import org.hibernate.reactive.context.Context;
+import org.hibernate.reactive.engine.ReactiveActionQueue;
 import org.hibernate.reactive.mutiny.Mutiny;
-import org.hibernate.reactive.mutiny.impl.MutinySessionFactoryImpl;
-import org.hibernate.reactive.mutiny.impl.MutinySessionImpl;
-import org.hibernate.reactive.pool.impl.SqlClientPool;
+import org.hibernate.reactive.pool.ReactiveConnection;
+import org.hibernate.reactive.pool.ReactiveConnectionPool;
 import org.hibernate.reactive.session.ReactiveSession;
-import org.hibernate.reactive.session.impl.ReactiveSessionImpl;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
-/** Opens sessions on a given connection. Hibernate Reactive has no API for that, so this class uses its internals. */
+/**
+ * Opens sessions on a given connection. Hibernate Reactive has no API for that, so this class uses its internals. Their
+ * packages depend on the version. The constructor finds them all, so that an unknown version fails at the start.
+ */
 final class PersistenceUnit {
-    private final SessionFactoryImpl core;
-    private final MutinySessionFactoryImpl factory;
-    private final Pool pool;
+    private static final Logger LOG = Loggers.getLogger(FencedSessions.class);
 
-    PersistenceUnit(Mutiny.SessionFactory factory, Pool pool) {
-        // the argument can be a proxy of Quarkus, which has only the methods of the interface
-        this.core = (SessionFactoryImpl) factory.getCache().getSessionFactory();
-        this.factory = new MutinySessionFactoryImpl(core);
+    private final Pool pool;
+    private final SessionFactoryImplementor core;
+    private final JdbcServices services;
+    private final Implementor factory;
+    private final Context.Key<Mutiny.Session> currentSession;
+    private final Constructor<?> newPool;
+    private final Constructor<?> newSession;
+    private final Constructor<?> newMutinySession;
+    private final Supplier<Object> options;
+
+    /** Older versions do not mark a transaction after a failure. */
+    private final Optional<Method> isRollbackOnly;
+
+    @SuppressWarnings("unchecked") // a key has the type of its first argument
+    PersistenceUnit(Mutiny.SessionFactory bean, Pool pool) {
         this.pool = pool;
+        try {
+            // the argument can be a proxy of Quarkus, which has only the methods of the interface
+            core = (SessionFactoryImplementor) bean.getCache().getSessionFactory();
+            requireOneTenant(core);
+            services = core.getJdbcServices();
+            factory = (Implementor) create(constructor(internal("mutiny", "MutinySessionFactoryImpl"), 1), core);
+            currentSession = (Context.Key<Mutiny.Session>)
+                    create(constructor(internal("context", "BaseKey"), 2), Mutiny.Session.class, factory.getUuid());
+            newPool = internal("pool", "ExternalSqlClientPool")
+                    .getConstructor(Pool.class, SqlStatementLogger.class, SqlExceptionHelper.class);
+            Class<?> session = internal("session", "ReactiveSessionImpl");
+            Class<?>[] parameters = constructor(session, 3).getParameterTypes();
+            newSession = session.getConstructor(parameters[0], parameters[1], ReactiveConnection.class);
+            options = options(parameters[1], core);
+            newMutinySession =
+                    internal("mutiny", "MutinySessionImpl").getConstructor(ReactiveSession.class, factory.getClass());
+            isRollbackOnly = find("session", "RollbackOnlyTransactions").stream()
+                    .flatMap(type -> Stream.of(type.getMethods()))
+                    .filter(method -> method.getName().equals("isMarkedForRollbackOnly"))
+                    .findAny();
+            requireStepsOfTransaction();
+        } catch (ReflectiveOperationException | LinkageError e) {
+            throw new IllegalStateException(
+                    "FencedSessions needs Hibernate Reactive 3.2 to 5.1, but this version lacks " + e.getMessage(), e);
+        }
+    }
+
+    private static void requireOneTenant(SessionFactoryImplementor core) {
         if (core.getCurrentTenantIdentifierResolver() != null
                 || core.getSessionFactoryOptions().isMultiTenancyEnabled()) {
             throw new IllegalArgumentException(
@@ -39,63 +87,101 @@ final class PersistenceUnit {
         }
     }
 
+    /** The JVM would link these steps of {@link SessionTransaction} only in the first write, some after its commit. */
+    private static void requireStepsOfTransaction() throws NoSuchMethodException {
+        ReactiveSession.class.getMethod("reactiveAutoflush");
+        ReactiveSession.class.getMethod("reactiveClose");
+        ReactiveSession.class.getMethod("getReactiveActionQueue");
+        ReactiveActionQueue.class.getMethod("beforeTransactionCompletion");
+        ReactiveActionQueue.class.getMethod("afterTransactionCompletion", boolean.class);
+    }
+
+    /** Version 5 has renamed each package {@code impl} to {@code internal}. */
+    private static Optional<Class<?>> find(String area, String name) {
+        for (String folder : List.of("internal", "impl")) {
+            try {
+                return Optional.of(Class.forName(String.join(".", "org.hibernate.reactive", area, folder, name)));
+            } catch (ClassNotFoundException otherVersion) {
+                LOG.trace("This version of Hibernate Reactive has no class {} in a package {}", name, folder);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static Object create(Constructor<?> constructor, Object... arguments) {
+        return reflect(() -> constructor.newInstance(arguments));
+    }
+
+    /** Lets Hibernate's own exceptions pass through. */
+    private static Object reflect(Callable<Object> call) {
+        try {
+            return call.call();
+        } catch (Exception e) {
+            throw e.getCause() instanceof RuntimeException own
+                    ? own
+                    : new IllegalStateException("cannot call Hibernate Reactive", e);
+        }
+    }
+
+    static Class<?> internal(String area, String name) throws ClassNotFoundException {
+        return find(area, name).orElseThrow(() -> new ClassNotFoundException(name));
+    }
+
+    private static Constructor<?> constructor(Class<?> type, int parameters) throws NoSuchMethodException {
+        return Stream.of(type.getConstructors())
+                .filter(each -> each.getParameterCount() == parameters)
+                .findAny()
+                .orElseThrow(() -> new NoSuchMethodException("the constructor of " + type.getName()));
+    }
+
+    /** Up to Hibernate ORM 7, the builder of a session is also its options. */
+    private static Supplier<Object> options(Class<?> type, SessionFactory core) throws NoSuchMethodException {
+        if (type.isInstance(core.withOptions())) {
+            return core::withOptions;
+        }
+        Constructor<?> defaults = type.getConstructor(SessionFactoryImplementor.class);
+        return () -> create(defaults, core);
+    }
+
     /** Runs a task on the current Vert.x context, or on a new one. */
     Executor contexts() {
         return factory.getContext();
     }
 
+    /** Goes through Hibernate's adapter for Vert.x pools, which alone can create its kind of connection. */
     Uni<ReactiveSession> open(SqlConnection connection) {
-        return Uni.createFrom()
-                .completionStage(new OneConnection(connection).getConnection())
-                .map(lent -> new ReactiveSessionImpl(core, (SessionCreationOptions) core.withOptions(), lent));
+        ReactiveConnectionPool adapter = (ReactiveConnectionPool) create(
+                newPool, lending(connection), services.getSqlStatementLogger(), services.getSqlExceptionHelper());
+        return Uni.createFrom().completionStage(adapter.getConnection()).map(lent ->
+                (ReactiveSession) create(newSession, core, options.get(), lent));
+    }
+
+    private Pool lending(SqlConnection connection) {
+        Class<?>[] type = {Pool.class};
+        return (Pool) Proxy.newProxyInstance(Pool.class.getClassLoader(), type, (proxy, method, arguments) -> {
+            try {
+                return method.getName().equals("getConnection")
+                        ? Future.succeededFuture(connection)
+                        : method.invoke(pool, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getTargetException();
+            }
+        });
     }
 
     Mutiny.Session forMutiny(ReactiveSession session) {
-        return new MutinySessionImpl(session, factory);
+        return (Mutiny.Session) create(newMutinySession, session, factory);
     }
 
     /** Makes a session the one that Panache and the factory find on the current Vert.x context. */
     void makeCurrent(Mutiny.Session session) {
-        factory.getContext().put(new BaseKey<>(Mutiny.Session.class, factory.getUuid()), session);
+        factory.getContext().put(currentSession, session);
     }
 
-    /** Hibernate's adapter for Vert.x pools, which alone can create its kind of connection. */
-    private final class OneConnection extends SqlClientPool {
-        private static final long serialVersionUID = 1L;
-
-        private final transient SqlConnection connection;
-
-        OneConnection(SqlConnection connection) {
-            this.connection = connection;
-        }
-
-        @Override
-        protected Pool getPool() {
-            Class<?>[] type = {Pool.class};
-            return (Pool) Proxy.newProxyInstance(Pool.class.getClassLoader(), type, (proxy, method, arguments) -> {
-                try {
-                    return method.getName().equals("getConnection")
-                            ? Future.succeededFuture(connection)
-                            : method.invoke(pool, arguments);
-                } catch (InvocationTargetException e) {
-                    throw e.getTargetException();
-                }
-            });
-        }
-
-        @Override
-        protected SqlStatementLogger getSqlStatementLogger() {
-            return core.getJdbcServices().getSqlStatementLogger();
-        }
-
-        @Override
-        public SqlExceptionHelper getSqlExceptionHelper() {
-            return core.getJdbcServices().getSqlExceptionHelper();
-        }
-
-        @Override
-        public CompletionStage<Void> getCloseFuture() {
-            return CompletableFuture.completedFuture(null);
-        }
+    /** Tells whether Hibernate would roll back its own transaction, because an operation of the session has failed. */
+    boolean isRollbackOnly(ReactiveSession session) {
+        return isRollbackOnly
+                .map(method -> (Boolean) reflect(() -> method.invoke(null, session)))
+                .orElse(false);
     }
 }

@@ -8,7 +8,6 @@ import java.lang.reflect.Proxy;
 import java.util.Objects;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
-import org.hibernate.reactive.mutiny.impl.MutinySessionImpl;
 import org.hibernate.reactive.session.ReactiveConnectionSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,18 +16,22 @@ import org.jspecify.annotations.Nullable;
  * that needs no statement, and would be dropped silently.
  */
 final class SessionHandle extends Handle {
+    private final ReactiveConnectionSupplier delegate;
     private final SessionTransaction transaction;
 
-    private SessionHandle(Mutiny.Session session, Gate gate, SessionTransaction transaction) {
+    private SessionHandle(
+            Mutiny.Session session, ReactiveConnectionSupplier delegate, Gate gate, SessionTransaction transaction) {
         super(session, gate);
+        this.delegate = delegate;
         this.transaction = transaction;
     }
 
     /** The second interface lets the lock client see the open transaction. */
-    static Mutiny.Session of(Mutiny.Session session, Gate gate, SessionTransaction transaction) {
+    static Mutiny.Session of(
+            Mutiny.Session session, ReactiveConnectionSupplier delegate, Gate gate, SessionTransaction transaction) {
         Class<?>[] types = {Mutiny.Session.class, ReactiveConnectionSupplier.class};
         return (Mutiny.Session) Proxy.newProxyInstance(
-                Mutiny.Session.class.getClassLoader(), types, new SessionHandle(session, gate, transaction));
+                Mutiny.Session.class.getClassLoader(), types, new SessionHandle(session, delegate, gate, transaction));
     }
 
     @Override
@@ -38,7 +41,7 @@ final class SessionHandle extends Handle {
             case "isOpen" -> true;
             case "close" -> Uni.createFrom().voidItem();
             case "currentTransaction" -> transaction;
-            case "getReactiveConnection" -> ((MutinySessionImpl) target).getReactiveConnection();
+            case "getReactiveConnection" -> delegate.getReactiveConnection();
             case "toString" -> target.toString();
             case "withTransaction" -> unlessLate(join(arguments[0]));
             default -> forward(method, arguments);

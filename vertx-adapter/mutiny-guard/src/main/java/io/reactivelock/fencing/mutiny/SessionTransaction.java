@@ -2,11 +2,11 @@ package io.reactivelock.fencing.mutiny;
 
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.mutiny.internal.Caller;
+import io.reactivelock.mutiny.internal.Contexts;
 import io.reactivelock.pgguard.internal.ClientHandle;
 import io.smallrye.mutiny.Uni;
-import io.vertx.core.impl.ContextInternal;
 import io.vertx.sqlclient.SqlConnection;
-import java.util.Objects;
+import jakarta.persistence.RollbackException;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
 import org.hibernate.reactive.session.ReactiveSession;
@@ -22,22 +22,21 @@ final class SessionTransaction implements Mutiny.Transaction {
     private static final Logger LOG = Loggers.getLogger(FencedSessions.class);
 
     private final PersistenceUnit unit;
-    private final ContextInternal context;
+    private final Caller context;
     private @Nullable ReactiveSession session;
     private volatile boolean hasWorkEnded;
     private volatile boolean isMarkedForRollback;
     private @Nullable Object rolledBackItem;
 
-    SessionTransaction(PersistenceUnit unit, ContextInternal context) {
+    SessionTransaction(PersistenceUnit unit, Caller context) {
         this.unit = unit;
         this.context = context;
-        context.localContextData().put(SessionTransaction.class, this);
     }
 
-    /** Returns the transaction of the work that the guard is calling. */
-    static SessionTransaction current() {
-        return (SessionTransaction) Objects.requireNonNull(
-                ContextInternal.current().localContextData().get(SessionTransaction.class));
+    /** Emits the transaction of the work that the guard is calling. */
+    static Uni<SessionTransaction> current() {
+        return Uni.createFrom()
+                .context(work -> Uni.createFrom().item(Contexts.toReactor(work).get(SessionTransaction.class)));
     }
 
     /** Subscribes to the guard's write on this transaction's context, and closes the session after it. */
@@ -49,9 +48,11 @@ final class SessionTransaction implements Mutiny.Transaction {
                 .onFailure(MarkedForRollback.class)
                 .recoverWithItem(() -> (T) rolledBackItem)
                 .onCancellation()
-                .invoke(() -> later(() -> close(false).subscribe().with(closed -> {})));
+                .invoke(() -> context.later(() -> close(false).subscribe().with(closed -> {})));
         // a cancel on this context ends the guard's work at once, and so ahead of the session
-        return Caller.uni(own -> own.<T>work(() -> closing)).runSubscriptionOn(this::later);
+        return Caller.uni(own ->
+                        own.<T>work(() -> closing).contextWrite(outer -> outer.put(SessionTransaction.class, this)))
+                .runSubscriptionOn(context::later);
     }
 
     /** Runs the user's work, and sends its changes. */
@@ -59,11 +60,11 @@ final class SessionTransaction implements Mutiny.Transaction {
         Gate gate = ClientHandle.gateOf(handle);
         return unit.open(OpenTransaction.around(handle, gate)).chain(opened -> {
             session = opened;
-            Mutiny.Session lent = SessionHandle.of(unit.forMutiny(opened), gate, this);
+            Mutiny.Session lent = SessionHandle.of(unit.forMutiny(opened), opened, gate, this);
             unit.makeCurrent(lent);
             return Uni.createFrom()
                     .<T>deferred(() -> work.apply(lent))
-                    .emitOn(this::now)
+                    .emitOn(context::now)
                     .call(item -> beforeCommit(opened, item));
         });
     }
@@ -73,6 +74,11 @@ final class SessionTransaction implements Mutiny.Transaction {
         if (isMarkedForRollback) {
             rolledBackItem = item;
             return Uni.createFrom().failure(new MarkedForRollback());
+        }
+        if (unit.isRollbackOnly(opened)) {
+            return Uni.createFrom()
+                    .failure(new RollbackException("the write was rolled back, because Hibernate has failed in its"
+                            + " work; let that failure end the work"));
         }
         return Uni.createFrom()
                 .completionStage(opened::reactiveAutoflush)
@@ -109,14 +115,6 @@ final class SessionTransaction implements Mutiny.Transaction {
     @Override
     public boolean isMarkedForRollback() {
         return isMarkedForRollback;
-    }
-
-    private void now(Runnable task) {
-        context.emit(nothing -> task.run());
-    }
-
-    private void later(Runnable task) {
-        context.runOnContext(nothing -> task.run());
     }
 
     /** Makes the guard roll back. It never reaches a subscriber. */

@@ -2,12 +2,14 @@ package io.reactivelock.fencing.mutiny;
 
 import static io.reactivelock.fencing.mutiny.Shop.PATIENCE;
 import static io.reactivelock.fencing.mutiny.Shop.await;
+import static io.reactivelock.fencing.mutiny.Shop.send;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.ProxyHints;
@@ -19,29 +21,40 @@ import io.smallrye.mutiny.helpers.test.UniAssertSubscriber;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.mutiny.sqlclient.SqlConnection;
+import jakarta.persistence.PersistenceException;
+import jakarta.persistence.RollbackException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hibernate.reactive.mutiny.Mutiny;
+import org.hibernate.reactive.mutiny.delegation.MutinySessionDelegator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The guard on one database, with the libraries of Quarkus 3. */
+/** The guard on one database. The pom runs it with the libraries of Quarkus 3, and every night with later ones. */
 abstract class MutinyGuardContract {
     private final Shop shop;
     private final String sku = UUID.randomUUID().toString();
     private final LockRequest request =
             LockRequest.of("item:" + sku).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
+    private final String otherSku = UUID.randomUUID().toString();
+    private final LockRequest otherRequest =
+            LockRequest.of("item:" + otherSku).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
     private final InMemoryLockBackend server = InMemoryLockBackend.create();
     private final MutinyLockClient locks = MutinyLockClient.create(server);
 
@@ -56,7 +69,7 @@ abstract class MutinyGuardContract {
 
     @BeforeEach
     void addTheItem() {
-        await(shop.pool.query("INSERT INTO item VALUES ('" + sku + "', 0)").execute());
+        await(send(shop.pool, "INSERT INTO item VALUES ('" + sku + "', 0), ('" + otherSku + "', 0)"));
     }
 
     @AfterEach
@@ -79,14 +92,7 @@ abstract class MutinyGuardContract {
     @Test
     void lockAndWriteLosesNoUpdateAfterALostCounter() { // D4
         await(locked(lease -> shop.guard.advance(lease.name(), later(lease))));
-        Uni<?> sale = shop.guard.lockAndWrite(
-                locks,
-                request,
-                tx -> tx.query("SELECT sold FROM item WHERE sku = '" + sku + "'")
-                        .execute()
-                        .map(rows -> rows.iterator().next().getInteger(0) + 1)
-                        .chain(sold -> tx.query("UPDATE item SET sold = " + sold + " WHERE sku = '" + sku + "'")
-                                .execute()));
+        Uni<?> sale = shop.guard.lockAndWrite(locks, request, this::sell);
 
         await(Uni.combine().all().unis(Collections.nCopies(20, sale)).discardItems());
 
@@ -161,7 +167,7 @@ abstract class MutinyGuardContract {
 
         await(shop.request(() -> {
             Context context = Vertx.currentContext();
-            context.putLocal("user", "ada");
+            Shop.requestData().put("user", "ada");
             return shop.guard.withLock(
                     locks,
                     request,
@@ -169,8 +175,8 @@ abstract class MutinyGuardContract {
                                     client,
                                     lease,
                                     sell -> sell.get()
-                                            .invoke(() -> seen.add(
-                                                    Vertx.currentContext().getLocal("user"))))
+                                            .invoke(() ->
+                                                    seen.add(Shop.requestData().get("user"))))
                             .invoke(() -> seen.add(context.equals(Vertx.currentContext()))));
         }));
 
@@ -200,16 +206,104 @@ abstract class MutinyGuardContract {
 
     @Test
     void anEnforcedTableAcceptsOnlyGuardedSessions() {
-        await(shop.guard.verifySchema().call(() -> shop.guard.enforce("item", "concat('item:', sku)")));
-        try {
+        await(shop.guard.verifySchema());
+        whileEnforced(() -> {
             assertThatThrownBy(() -> await(locked(lease -> sellUnguarded()))).hasMessageContaining("FG005");
             await(locked(lease -> shop.sessions.write(lease, this::change)));
-        } finally {
-            await(shop.guard.lift("item"));
-        }
+        });
 
         await(shop.request(this::sellUnguarded));
         assertThat(sold()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aWriteUnderTwoLocksChangesTheEnforcedRowsOfBoth(Client client) { // E23
+        whileEnforced(() -> {
+            await(lockedTwice((outer, inner) -> sellBoth(client, inner).chain(() -> sellBoth(client, outer))));
+
+            // the connections of the pool have kept no entry
+            assertThatThrownBy(() -> await(locked(lease -> sellBoth(Client.SQL, lease))))
+                    .hasMessageContaining("FG005");
+        });
+
+        assertThat(List.of(sold(), sold(otherSku))).containsOnly(2L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SQL, true", "SQL, false", "HIBERNATE, true", "HIBERNATE, false"})
+    void rejectsAWriteBeforeItsWorkIfTheOtherLeaseIsStale(Client client, boolean isOuterStale) { // E23
+        AtomicBoolean hasRun = new AtomicBoolean();
+        Uni<Object> sale = lockedTwice((outer, inner) -> {
+            MutinyLease stale = isOuterStale ? outer : inner;
+            return shop.guard
+                    .advance(stale.name(), later(stale))
+                    .chain(() -> write(client, isOuterStale ? inner : outer, sell -> {
+                        hasRun.set(true);
+                        return sell.get();
+                    }));
+        });
+
+        assertThatThrownBy(() -> await(sale))
+                .isInstanceOfSatisfying(
+                        StaleTokenException.class,
+                        stale ->
+                                assertThat(stale.resource()).isEqualTo((isOuterStale ? otherRequest : request).name()));
+        assertThat(hasRun).isFalse();
+        await(locked(lease -> write(client, lease, Supplier::get)));
+        assertThat(sold()).isOne();
+    }
+
+    @Test
+    void commitsNothingAfterTheOtherLeaseHasGotASuccessorDuringTheWork() { // E23
+        AtomicBoolean hasAdvanced = new AtomicBoolean();
+        Uni<Object> sale = lockedTwice((outer, inner) -> shop.guard.write(
+                inner,
+                connection -> sell(connection)
+                        .chain(() -> shop.guard.advance(outer.name(), later(outer)))
+                        .invoke(() -> hasAdvanced.set(true))));
+
+        assertThatThrownBy(() -> await(sale)).isInstanceOf(FencingException.class);
+        assertThat(hasAdvanced).isTrue();
+        assertThat(sold()).isZero();
+    }
+
+    @Test
+    void lockAndWriteChecksTheLeaseAroundItThatAnotherGuardHasAdvanced() { // E23
+        MutinyFencingGuard second = MutinyFencingGuard.create(shop.pool);
+        Uni<Object> sale = shop.guard.lockAndWrite(
+                locks, request, connection -> sell(connection).chain(() -> sell(connection, otherSku)));
+
+        whileEnforced(() -> await(second.withLock(locks, otherRequest, outer -> sale)));
+        AtomicLong successor = new AtomicLong();
+        Uni<Object> late = second.withLock(locks, otherRequest, outer -> {
+            successor.set(outer.token().value() + 1_000_000_000_000L);
+            return second.advance(
+                            outer.name(),
+                            new FencingToken(successor.get(), outer.token().holder()))
+                    .chain(() -> sale);
+        });
+
+        assertThatThrownBy(() -> await(late)).isInstanceOf(StaleTokenException.class);
+        assertThat(List.of(sold(), sold(otherSku))).containsOnly(1L);
+        assertThat(await(locks.acquire(request)).token().value())
+                .as("the inner lock was not acquired again above the outer fence")
+                .isLessThan(successor.get());
+    }
+
+    @Test
+    void theWritesOfTwoLeasesDoNotWaitForEachOther() { // E23
+        await(lockedTwice((outer, inner) -> shop.guard.write(
+                inner, first -> sell(first).chain(() -> shop.guard.write(outer, second -> sell(second, otherSku))))));
+
+        assertThat(List.of(sold(), sold(otherSku))).containsOnly(1L);
+    }
+
+    @Test
+    void aWriteIgnoresALeaseThatNoGuardHasAdvanced() {
+        await(locks.withLock(otherRequest, unfenced -> shop.guard.lockAndWrite(locks, request, this::sell)));
+
+        assertThat(sold()).isOne();
     }
 
     @Test
@@ -228,9 +322,7 @@ abstract class MutinyGuardContract {
     @Test
     void ignoresAnEntityThatWasLoadedBeforeTheLock() {
         await(shop.request(() -> shop.factory.withSession(outer -> outer.find(Item.class, sku)
-                .call(() -> shop.pool
-                        .query("UPDATE item SET sold = 5 WHERE sku = '" + sku + "'")
-                        .execute())
+                .call(() -> send(shop.pool, "UPDATE item SET sold = 5 WHERE sku = '" + sku + "'"))
                 .call(() -> shop.guard.withLock(locks, request, lease -> shop.sessions.write(lease, this::change)))
                 .invoke(() -> assertThat(shop.factory.getCurrentSession()).isSameAs(outer)))));
 
@@ -248,6 +340,38 @@ abstract class MutinyGuardContract {
 
         assertThat(item).isEqualTo("sold out");
         assertThat(sold()).isZero();
+    }
+
+    /** Newer versions of Hibernate roll back after a failed operation, even if the work recovers. */
+    @Test
+    void aWorkThatRecoversFromAFailureStoresWhatHibernateWouldStore() {
+        Function<Mutiny.Session, Uni<Void>> work = session -> change(session)
+                .chain(() -> session.persist(new Item(sku)))
+                .onItem()
+                .failWith(() -> new AssertionError("the session took a second item with one id"))
+                .onFailure(PersistenceException.class)
+                .recoverWithNull();
+        await(shop.request(() -> shop.factory.withTransaction(work)));
+        long ofHibernate = sold();
+
+        Object outcome = await(locked(lease -> shop.sessions.write(lease, work::apply))
+                .replaceWith("committed")
+                .onFailure(RollbackException.class)
+                .recoverWithItem("rolled back"));
+
+        assertThat(outcome).isEqualTo(ofHibernate == 0 ? "rolled back" : "committed");
+        assertThat(sold()).isEqualTo(2 * ofHibernate);
+    }
+
+    @Test
+    void failsAtTheStartWithAnUnknownVersionOfHibernate() throws ReflectiveOperationException {
+        HidingLoader loader = new HidingLoader(".*\\.ReactiveSessionImpl");
+        Object guard = loader.call(MutinyFencingGuard.class, null, "create", shop.pool);
+
+        assertThatThrownBy(() -> loader.call(FencedSessions.class, null, "create", guard, shop.factory))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessage("FencedSessions needs Hibernate Reactive 3.2 to 5.1,"
+                        + " but this version lacks ReactiveSessionImpl");
     }
 
     @Test
@@ -294,6 +418,35 @@ abstract class MutinyGuardContract {
     }
 
     @Test
+    void rejectsALockThatAWorkerAwaitsOnlyInsideATransaction() {
+        Callable<Object> lock =
+                () -> await(locks.withLock(request, lease -> Uni.createFrom().item("locked")));
+        Function<Mutiny.Session, Uni<Object>> onWorker = session -> Uni.createFrom()
+                .emitter(end -> Vertx.currentContext().executeBlocking(lock).onComplete(end::complete, end::fail));
+
+        assertThat(await(shop.request(() -> shop.factory.withSession(onWorker))))
+                .isEqualTo("locked");
+        assertThatThrownBy(() -> await(shop.request(() -> shop.factory.withTransaction(onWorker))))
+                .hasMessageContaining("would be released before the transaction");
+    }
+
+    @Test
+    void rejectsALockInsideTheTransactionOfASessionThatHidesItsConnection() {
+        Uni<Object> sale = shop.request(() -> shop.factory.openSession().chain(session -> {
+            Shop.requestData().put("session", new MutinySessionDelegator() {
+                @Override
+                public Mutiny.Session delegate() {
+                    return session;
+                }
+            });
+            return session.withTransaction(transaction -> shop.guard.lockAndWrite(locks, request, this::sell))
+                    .eventually(session::close);
+        }));
+
+        assertThatThrownBy(() -> await(sale)).hasMessageContaining("would be released before the transaction");
+    }
+
+    @Test
     void rejectsAWriteInsideAnUnguardedTransaction() {
         Uni<Object> sale =
                 locked(lease -> shop.factory.withTransaction(outer -> shop.sessions.write(lease, this::change)));
@@ -313,7 +466,9 @@ abstract class MutinyGuardContract {
                         shop.sessions.write(lease, session -> Uni.createFrom().item(proxies.add(session))))));
 
         assertThat(proxies).hasSize(2);
-        ProxyHints.assertNamed("fencing-guard-mutiny", proxies);
+        ProxyHints.assertNamed(
+                Shop.IS_VERTX_4 ? "fencing-guard-mutiny" : "vertx-adapter-pg-guard", proxies.subList(0, 1));
+        ProxyHints.assertNamed("fencing-guard-mutiny", proxies.subList(1, 2));
     }
 
     private MutinyLease advanced(LockRequest lock) {
@@ -322,6 +477,33 @@ abstract class MutinyGuardContract {
 
     private Uni<Object> locked(Function<MutinyLease, Uni<?>> work) {
         return shop.request(() -> shop.guard.withLock(locks, request, work));
+    }
+
+    /** Takes the lock of the other item first. */
+    private Uni<Object> lockedTwice(BiFunction<MutinyLease, MutinyLease, Uni<?>> work) {
+        return shop.request(() -> shop.guard.withLock(
+                locks, otherRequest, outer -> shop.guard.withLock(locks, request, inner -> work.apply(outer, inner))));
+    }
+
+    private void whileEnforced(Runnable test) {
+        await(shop.guard.enforce("item", "concat('item:', sku)"));
+        try {
+            test.run();
+        } finally {
+            await(shop.guard.lift("item"));
+        }
+    }
+
+    private Uni<Object> sellBoth(Client client, MutinyLease lease) {
+        return switch (client) {
+            case SQL -> shop.guard.write(lease, connection -> sell(connection).chain(() -> sell(connection, otherSku)));
+            case HIBERNATE ->
+                shop.sessions.write(
+                        lease,
+                        session -> change(session)
+                                .chain(() -> session.find(Item.class, otherSku))
+                                .invoke(item -> item.sold++));
+        };
     }
 
     /** Runs work that can sell the item. With Hibernate, a sale finds its session as Panache does. */
@@ -337,14 +519,13 @@ abstract class MutinyGuardContract {
     }
 
     private Uni<?> sell(SqlConnection connection) {
-        String ofItem = " WHERE sku = '" + sku + "'";
-        return connection
-                .query("SELECT sold FROM item" + ofItem)
-                .execute()
-                .chain(rows -> connection
-                        .preparedQuery("UPDATE item SET sold = "
-                                + (rows.iterator().next().getInteger(0) + 1) + ofItem)
-                        .execute());
+        return sell(connection, sku);
+    }
+
+    private static Uni<?> sell(SqlConnection connection, String item) {
+        String ofItem = " WHERE sku = '" + item + "'";
+        return Shop.number(connection, "SELECT sold FROM item" + ofItem)
+                .chain(sold -> send(connection, "UPDATE item SET sold = " + (sold + 1) + ofItem));
     }
 
     private Uni<Item> sellUnguarded() {
@@ -356,7 +537,11 @@ abstract class MutinyGuardContract {
     }
 
     private long sold() {
-        return shop.number("SELECT sold FROM item WHERE sku = '" + sku + "'");
+        return sold(sku);
+    }
+
+    private long sold(String item) {
+        return shop.number("SELECT sold FROM item WHERE sku = '" + item + "'");
     }
 
     private static FencingToken later(MutinyLease lease) {

@@ -3,9 +3,11 @@ package io.reactivelock.mutiny.internal;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.infrastructure.Infrastructure;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -18,7 +20,8 @@ import reactor.util.context.Context;
  * {@code await()}, no thread changes.
  */
 public final class Caller {
-    private static final boolean HAS_VERTX = hasVertx();
+    private static final String VERTX = "io.vertx.core.Context";
+    private static final boolean HAS_VERTX = Libraries.find(VERTX).isPresent();
     private static final Caller ANYWHERE = new Caller(null);
     private static final Set<String> BLOCKING =
             Set.of("io.smallrye.mutiny.operators.uni.UniBlockingAwait", "io.smallrye.mutiny.helpers.BlockingIterable");
@@ -27,6 +30,37 @@ public final class Caller {
 
     private Caller(@Nullable EventLoop loop) {
         this.loop = loop;
+    }
+
+    /** Throws or warns if the application's libraries lack a part on which this class relies. */
+    public static void checkLibraries() {
+        if (!HAS_VERTX) {
+            if (Libraries.isOnlyInApplication(VERTX)) {
+                Libraries.warnOnce("The class loader of reactive-lock-mutiny cannot see Vert.x, so a call leaves its"
+                        + " context, and a lock inside a transaction is not refused. Load both with one class loader.");
+            }
+            return;
+        }
+        if (BLOCKING.stream().anyMatch(name -> Libraries.find(name).isEmpty())) {
+            Libraries.warnOnce("This version of Mutiny hides its blocking calls, so await() for a lock on a Vert.x"
+                    + " event loop will hang. Subscribe without await(), or use Mutiny 3.3.");
+        }
+        HibernateSessions.checkLibraries();
+    }
+
+    /** Returns a caller on a copy of the current Vert.x context, without the local data whose keys pass the test. */
+    public static Caller onCopy(Predicate<Object> isLeftOut) {
+        return new Caller(EventLoop.copyOfCurrent(isLeftOut));
+    }
+
+    /** Runs a task at a caller from {@link #onCopy}, and at once if this thread is its event loop. */
+    public void now(Runnable task) {
+        Objects.requireNonNull(loop).now(task);
+    }
+
+    /** Queues a task at a caller from {@link #onCopy}. */
+    public void later(Runnable task) {
+        Objects.requireNonNull(loop).later(task);
     }
 
     /** Builds a call for the caller of each subscription, and returns its signals to that caller. */
@@ -72,9 +106,12 @@ public final class Caller {
         return Mono.deferContextual(context -> context.get(Caller.class).<T>work(work));
     }
 
-    /** Tells whether a session of Hibernate Reactive on the caller's context has an open transaction. */
-    public boolean isInTransaction() {
-        return loop != null && HibernateSessions.haveTransaction(loop.locals());
+    /**
+     * Emits whether the subscriber's Vert.x context has a transaction of Hibernate Reactive. That also concerns a
+     * worker thread, and a subscriber that awaits.
+     */
+    public Mono<Boolean> isInTransaction() {
+        return HAS_VERTX ? HibernateSessions.haveTransaction() : Mono.just(false);
     }
 
     private <T> Mono<T> confine(Mono<T> source, Consumer<T> onDropped) {
@@ -98,14 +135,5 @@ public final class Caller {
         return Infrastructure.canCallerThreadBeBlocked()
                 && StackWalker.getInstance()
                         .walk(frames -> frames.anyMatch(frame -> BLOCKING.contains(frame.getClassName())));
-    }
-
-    private static boolean hasVertx() {
-        try {
-            Class.forName("io.vertx.core.Context", false, Caller.class.getClassLoader());
-            return true;
-        } catch (ClassNotFoundException plainMutiny) {
-            return false;
-        }
     }
 }

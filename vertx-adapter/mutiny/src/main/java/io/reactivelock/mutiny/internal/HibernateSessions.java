@@ -1,44 +1,138 @@
 package io.reactivelock.mutiny.internal;
 
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
 import java.lang.reflect.Method;
-import java.util.Collection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import reactor.core.publisher.Mono;
 
-/** Recognises the sessions of Hibernate Reactive by their methods, so that this module does not need that library. */
+/** Finds the transactions of Hibernate Reactive on a Vert.x context, so that this module does not need that library. */
 final class HibernateSessions {
-    private static final String PACKAGE = "org.hibernate.reactive.";
+    private static final boolean HAS_HIBERNATE =
+            Libraries.find("org.hibernate.reactive.mutiny.Mutiny").isPresent();
 
-    /** The getter of a session's connection, for all four kinds of session. */
-    private static final ClassValue<Optional<Method>> CONNECTION = new ClassValue<>() {
+    private static final Set<String> SESSIONS = Set.of(
+            "org.hibernate.reactive.mutiny.Mutiny$Session",
+            "org.hibernate.reactive.mutiny.Mutiny$StatelessSession",
+            "org.hibernate.reactive.stage.Stage$Session",
+            "org.hibernate.reactive.stage.Stage$StatelessSession");
+
+    /** Quarkus marks a {@code @Transactional} method with one of these keys, and begins at its first statement. */
+    private static final List<String> TRANSACTIONAL =
+            List.of("hibernate.reactive.methodTransactional", "reactive.transaction.active");
+
+    /** The test for an open transaction, for each class of a session. */
+    private static final ClassValue<Optional<Predicate<Object>>> HAS_TRANSACTION = new ClassValue<>() {
         @Override
-        protected Optional<Method> computeValue(Class<?> type) {
-            return Stream.of(type.getInterfaces())
-                            .anyMatch(role -> role.getName().startsWith(PACKAGE))
-                    ? Stream.of(type.getMethods())
-                            .filter(method -> method.getName().equals("getReactiveConnection"))
-                            .findAny()
-                    : Optional.empty();
+        protected Optional<Predicate<Object>> computeValue(Class<?> type) {
+            return supertypes(type)
+                    .filter(role -> SESSIONS.contains(role.getName()))
+                    .findAny()
+                    .map(role -> ofConnection(type).orElseGet(() -> ofSession(role)));
         }
     };
 
+    private static final AtomicBoolean IS_PROBED = new AtomicBoolean();
+
     private HibernateSessions() {}
 
-    /** Asks the connection, because a session has a "current transaction" as soon as its {@code Uni} is built. */
-    static boolean haveTransaction(Collection<?> values) {
-        try {
-            for (Object value : values) {
-                Method getter = CONNECTION.get(value.getClass()).orElse(null);
-                if (getter != null
-                        && (Boolean) getter.getReturnType()
-                                .getMethod("isTransactionInProgress")
-                                .invoke(getter.invoke(value))) {
-                    return true;
+    static void checkLibraries() {
+        if (HAS_HIBERNATE) {
+            VertxContexts.require();
+        }
+    }
+
+    /** Emits whether the context of this thread has a transaction. A session answers only on its event loop. */
+    static Mono<Boolean> haveTransaction() {
+        Context context = Vertx.currentContext();
+        if (context == null || !VertxContexts.areSupported()) {
+            return Mono.just(false);
+        }
+        if (HAS_HIBERNATE && !IS_PROBED.get() && !IS_PROBED.getAndSet(true)) {
+            Context scratch = VertxContexts.copy(context);
+            VertxContexts.emit(scratch, () -> probe(scratch));
+        }
+        List<BooleanSupplier> sessions = new ArrayList<>();
+        for (Map<?, ?> data : VertxContexts.data(context)) {
+            for (Map.Entry<?, ?> entry : data.entrySet()) {
+                Object value = entry.getValue();
+                if (value instanceof Boolean isOn
+                        && isOn
+                        && entry.getKey() instanceof String key
+                        && TRANSACTIONAL.contains(key)) {
+                    return Mono.just(true);
+                }
+                if (value != null) {
+                    HAS_TRANSACTION.get(value.getClass()).ifPresent(isOpen -> sessions.add(() -> isOpen.test(value)));
                 }
             }
-            return false;
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot tell whether Hibernate Reactive has an open transaction", e);
         }
+        if (sessions.isEmpty()) {
+            return Mono.just(false);
+        }
+        Mono<Boolean> answer = Mono.fromSupplier(() -> sessions.stream().anyMatch(BooleanSupplier::getAsBoolean));
+        return Mono.fromDirect(new Confined<>(answer, new EventLoop(context), dropped -> {}));
+    }
+
+    /** Lets Hibernate store a value as it stores a session, because its versions have different places for them. */
+    private static void probe(Context scratch) {
+        Object marker = new Object();
+        String outcome = "";
+        try {
+            Class<?> store = ofContext("VertxContext");
+            Class<?> keyType = ofContext("BaseKey");
+            Object key = keyType.getConstructor(Class.class, String.class).newInstance(Object.class, "probe");
+            Method put = method(store, "put").orElseThrow();
+            put.invoke(store.getConstructor().newInstance(), key, marker);
+        } catch (ReflectiveOperationException | RuntimeException | LinkageError otherVersion) {
+            outcome = " The search ended with " + otherVersion;
+        }
+        if (VertxContexts.data(scratch).stream().noneMatch(data -> data.containsValue(marker))) {
+            Libraries.warnOnce("This version of Hibernate Reactive hides its sessions, so a lock inside a transaction"
+                    + " may not be refused. Take each lock before its transaction, or use version 3.2 to 5.1."
+                    + outcome);
+        }
+    }
+
+    private static Class<?> ofContext(String name) {
+        return Libraries.find(
+                        "org.hibernate.reactive.context.internal." + name,
+                        "org.hibernate.reactive.context.impl." + name)
+                .orElseThrow();
+    }
+
+    /** Asks the connection, because a session has a "current transaction" as soon as its {@code Uni} is built. */
+    private static Optional<Predicate<Object>> ofConnection(Class<?> type) {
+        return method(type, "getReactiveConnection")
+                .flatMap(connection -> method(connection.getReturnType(), "isTransactionInProgress")
+                        .map(isOpen ->
+                                session -> (Boolean) Libraries.call(isOpen, Libraries.call(connection, session))));
+    }
+
+    /** Asks a session that hides its connection, such as a delegator. */
+    private static Predicate<Object> ofSession(Class<?> role) {
+        Method current = method(role, "currentTransaction")
+                .orElseThrow(() -> new IllegalStateException("cannot tell whether this version of Hibernate Reactive"
+                        + " has an open transaction; use version 3.2 to 5.1"));
+        return session -> Libraries.call(current, session) != null;
+    }
+
+    private static Optional<Method> method(Class<?> type, String name) {
+        return Stream.of(type.getMethods())
+                .filter(method -> method.getName().equals(name))
+                .findAny();
+    }
+
+    private static Stream<Class<?>> supertypes(Class<?> type) {
+        return Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .flatMap(parent -> Stream.concat(Stream.of(parent), supertypes(parent)));
     }
 }
