@@ -124,7 +124,7 @@ public final class RecordLockBackend implements LockBackend {
         return Mono.defer(() -> {
             WatchedRecord last = watched.last(name);
             Change<T> change = last == null ? null : rule.apply(last);
-            return last == null || change == null || change.record == null
+            return last == null || change == null || change.record == null || isMissing(last.record())
                     ? look(name, null, rule)
                     : replace(name, last.record(), change.record, change.answer, rule);
         });
@@ -136,11 +136,21 @@ public final class RecordLockBackend implements LockBackend {
                 return Mono.error(new LockBackendException(
                         name, Kind.UNKNOWN, "the last change of the record is not committed yet", null));
             }
-            Change<T> change = rule.apply(watched.see(name, record));
-            return change.record == null
-                    ? Mono.just(change.answer)
-                    : replace(name, record, change.record, change.answer, rule);
+            boolean writesFirst = isMissing(record) && rule.apply(watched.see(name, record)).record != null;
+            Mono<LockRecord> first = writesFirst ? store.initialize(name) : Mono.empty();
+            return first.defaultIfEmpty(record).flatMap(current -> apply(name, current, rule));
         });
+    }
+
+    private <T> Mono<T> apply(String name, LockRecord record, Function<WatchedRecord, Change<T>> rule) {
+        Change<T> change = rule.apply(watched.see(name, record));
+        return change.record == null
+                ? Mono.just(change.answer)
+                : replace(name, record, change.record, change.answer, rule);
+    }
+
+    private static boolean isMissing(LockRecord record) {
+        return record.equals(LockRecord.NONE);
     }
 
     /**
@@ -160,7 +170,7 @@ public final class RecordLockBackend implements LockBackend {
     }
 
     private Mono<Boolean> write(String name, LockRecord expected, LockRecord next) {
-        return expected.equals(LockRecord.NONE) ? store.create(name, next) : store.replace(name, expected, next);
+        return isMissing(expected) ? store.create(name, next) : store.replace(name, expected, next);
     }
 
     private void free(String name, LockRecord abandoned) {

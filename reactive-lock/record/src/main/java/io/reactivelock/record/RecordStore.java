@@ -5,7 +5,8 @@ import java.util.Optional;
 import reactor.core.publisher.Mono;
 
 /**
- * A store that keeps one {@link LockRecord} per lock name and never deletes it.
+ * A store that keeps one {@link LockRecord} per lock name. It never deletes one, unless it can {@link #initialize}
+ * the next.
  *
  * <p>Implementations must be thread-safe and must not block. Each subscription sends a request, and nothing is sent
  * before it. Results are final: no server failure may undo them. Errors are {@link LockBackendException}s; a stored
@@ -28,6 +29,18 @@ public interface RecordStore {
      * @return true if it was written, false if a record already exists; never empty
      */
     Mono<Boolean> create(String name, LockRecord record);
+
+    /**
+     * Gives a lock without a record a free one, whose numbers the store chooses. A store that deletes records
+     * implements this method, and starts above the version and the tokens of every earlier record of that name.
+     *
+     * @param name the lock name
+     * @return the stored record, which may be that of a faster client. By default empty, and then the first record
+     *     starts at 1 and is written with {@link #create}
+     */
+    default Mono<LockRecord> initialize(String name) {
+        return Mono.empty();
+    }
 
     /**
      * Replaces a record atomically if it equals the expected record.

@@ -84,6 +84,41 @@ class RecordLockBackendTest {
     }
 
     @Test
+    @DisplayName("D1: the first grant continues the record with which a store initializes a name")
+    void continuesAnInitialRecord() {
+        RecordLockBackend initializing = new RecordLockBackend(
+                new RecordStore() {
+                    @Override
+                    public Mono<LockRecord> read(String name) {
+                        return store.read(name);
+                    }
+
+                    @Override
+                    public Mono<LockRecord> initialize(String name) {
+                        return store.create(name, new LockRecord(7, null, 500, 500, 0, null))
+                                .then(store.read(name));
+                    }
+
+                    @Override
+                    public Mono<Boolean> create(String name, LockRecord record) {
+                        return store.create(name, record);
+                    }
+
+                    @Override
+                    public Mono<Boolean> replace(String name, LockRecord expected, LockRecord record) {
+                        return store.replace(name, expected, record);
+                    }
+                },
+                Consistency.LINEARIZABLE);
+        initializing.start(trueTime);
+
+        assertThat(renew(initializing, FIRST)).isEqualTo(new RenewalResult.Lost(FIRST));
+        assertThat(store.records).isEmpty();
+        attempt(initializing, FIRST);
+        assertThat(store.records).containsEntry(NAME, new LockRecord(8, FIRST, 501, 501, LEASE.toMillis(), null));
+    }
+
+    @Test
     @DisplayName("A later grant, a renewal and a release take one request each; the first grant takes two")
     void sendsOneRequestPerCallAfterTheFirstGrant() {
         attempt(backend, FIRST);
