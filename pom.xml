@@ -64,6 +64,7 @@
     <!-- the last release whose CP subsystem needs no licence -->
     <hazelcast.version>5.4.0</hazelcast.version>
     <aws-sdk.version>2.57.8</aws-sdk.version>
+    <nanojson.version>1.10</nanojson.version>
     <mongodb.version>5.8.1</mongodb.version>
     <azure-storage-blob.version>12.35.0</azure-storage-blob.version>
     <!-- the newest release that has core, web and the SQL clients -->
@@ -375,6 +376,11 @@
             <artifactId>netty-tcnative-boringssl-static</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.grack</groupId>
+        <artifactId>nanojson</artifactId>
+        <version>${nanojson.version}</version>
       </dependency>
       <dependency>
         <groupId>org.mongodb</groupId>

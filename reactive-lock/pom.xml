@@ -25,6 +25,7 @@
     <module>backends/mysql</module>
     <module>backends/etcd</module>
     <module>backends/zookeeper</module>
+    <module>backends/kubernetes</module>
     <module>backends/mongodb</module>
     <module>backends/hazelcast</module>
     <module>backends/dynamodb</module>

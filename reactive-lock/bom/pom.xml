@@ -66,6 +66,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>reactive-lock-kubernetes</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>reactive-lock-mongodb</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -287,6 +292,11 @@
       <dependency>
         <groupId>io.reactivelock</groupId>
         <artifactId>reactive-lock-requires-json</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
+        <artifactId>reactive-lock-requires-kubernetes</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -23,6 +23,7 @@
     <module>json</module>
     <module>jdk</module>
     <module>httpserver</module>
+    <module>kubernetes</module>
   </modules>
 
   <properties>

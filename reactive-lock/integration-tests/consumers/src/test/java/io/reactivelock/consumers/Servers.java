@@ -2,6 +2,7 @@ package io.reactivelock.consumers;
 
 import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.HazelcastCluster;
+import io.reactivelock.testservers.KubernetesServer;
 import io.reactivelock.testservers.MongoServer;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
@@ -33,6 +34,14 @@ enum Servers {
             () -> MySqlServer.shared().newDatabase().r2dbcMariadbUrl()),
     ETCD(EtcdServer::missing, () -> EtcdServer.shared().uri()),
     ZOOKEEPER(Optional::empty, () -> ZooKeeperEnsemble.shared().connectString()),
+    KUBERNETES(KubernetesServer::missing, () -> KubernetesServer.shared().url()),
+    KUBERNETES_CA(
+            KubernetesServer::missing, () -> KubernetesServer.shared().caFile().toString()),
+    KUBERNETES_TOKEN(
+            KubernetesServer::missing,
+            () -> KubernetesServer.shared().tokenFile().toString()),
+    KUBERNETES_NAMESPACE(
+            KubernetesServer::missing, () -> KubernetesServer.shared().newNamespace()),
     MONGODB(Optional::empty, () -> MongoServer.shared().connectionString()),
     HAZELCAST(Optional::empty, () -> HazelcastCluster.shared().addresses().get(0)),
     HAZELCAST_NAME(Optional::empty, () -> HazelcastCluster.shared().name()),

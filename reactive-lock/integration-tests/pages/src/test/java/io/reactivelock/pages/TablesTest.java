@@ -11,6 +11,7 @@ import io.reactivelock.azureblob.BlobLockBackend;
 import io.reactivelock.dynamodb.DynamoLockBackend;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.hazelcast.HazelcastLockBackend;
+import io.reactivelock.kubernetes.KubernetesLockBackend;
 import io.reactivelock.mongodb.MongoLockBackend;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
@@ -116,6 +117,11 @@ class TablesTest {
             case "mysql" -> MySqlLockBackend.create(unused(ConnectionFactory.class));
             case "etcd" -> EtcdLockBackend.create("http://127.0.0.1:1");
             case "zookeeper" -> ZooKeeperLockBackend.create("127.0.0.1:1");
+            case "kubernetes" ->
+                KubernetesLockBackend.builder()
+                        .url("https://127.0.0.1:1")
+                        .namespace("shop")
+                        .build();
             case "mongodb" -> MongoLockBackend.create(collection());
             case "hazelcast" -> HazelcastLockBackend.create(unused(HazelcastInstance.class));
             case "dynamodb" -> DynamoLockBackend.create(unused(DynamoDbAsyncClient.class), "locks");

@@ -1,0 +1,221 @@
+package io.reactivelock.kubernetes;
+
+import com.grack.nanojson.JsonArray;
+import com.grack.nanojson.JsonObject;
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.record.LockRecord;
+import io.reactivelock.spi.LockNote;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored format: a Lease as the server returned it. The lock's record and its note are annotations, and the spec
+ * repeats the record for client-go and kubectl. A spec that contradicts the record stems from another program, and
+ * reads as that program's grant. Changes are copies, which keep every field of other programs.
+ *
+ * @param date the server's time at the reply, in whole seconds; it dates notes and unused Leases, but never a lock
+ */
+record LeaseObject(JsonObject json, Instant date) {
+    /**
+     * Each write raises the resourceVersion, and takes fewer tokens than this. The version times this number is
+     * therefore above all tokens so far, also above those of a deleted Lease.
+     */
+    static final int TOKENS_PER_VERSION = 1 << 20;
+
+    private static final String NAME = "reactivelock.io/name";
+    private static final String RECORD = "reactivelock.io/record";
+    private static final String NOTE = "reactivelock.io/note";
+    private static final String MANAGED_BY = "app.kubernetes.io/managed-by";
+    private static final String MANAGER = "reactive-lock";
+    private static final DateTimeFormatter MICROSECONDS =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'").withZone(ZoneOffset.UTC);
+
+    /** Returns a new Lease without a record. */
+    static LeaseObject blank(String name) {
+        JsonObject metadata = new JsonObject(Map.of(
+                "name", LeaseNames.of(name),
+                "labels", new JsonObject(Map.of(MANAGED_BY, MANAGER)),
+                "annotations", new JsonObject(Map.of(NAME, name))));
+        return new LeaseObject(new JsonObject(Map.of("metadata", metadata)), Instant.EPOCH);
+    }
+
+    /** Returns the lock name, or empty if no client has written to this Lease. A copy under another name has none. */
+    Optional<String> lockName() {
+        return annotation(NAME)
+                .filter(name -> LeaseNames.of(name).equals(metadata().getString("name")));
+    }
+
+    /** Returns the record, or throws a permanent {@link LockBackendException}. */
+    LockRecord record(String name) {
+        return LockRecord.decode(name, () -> {
+            LockRecord own = annotation(RECORD).map(LeaseObject::parse).orElse(null);
+            if (own != null
+                    && (own.holder() == null ? identity().isEmpty() : identity().endsWith("_" + own.holder()))) {
+                return own;
+            }
+            long token = Math.max(tokenFloor(), own == null ? 0 : own.lastToken());
+            return identity().isEmpty()
+                    ? new LockRecord(version(), null, token, token, 0, null)
+                    : new LockRecord(version(), foreignHolder(), token, token, 1000 * durationSeconds(), null);
+        });
+    }
+
+    /** Returns the record, or empty if the Lease has none that a client can use. */
+    Optional<LockRecord> usableRecord() {
+        try {
+            return Optional.of(record(""));
+        } catch (LockBackendException unusable) {
+            return Optional.empty();
+        }
+    }
+
+    /** @param now only fills the dates that other programs show and compare */
+    JsonObject withRecord(String name, LockRecord next, String instance, Instant now) {
+        JsonObject spec = new JsonObject(spec());
+        String time = MICROSECONDS.format(now);
+        spec.put("renewTime", time);
+        // client-go compares renewTime in whole seconds, so it can miss a renewal for one second.
+        spec.put("leaseDurationSeconds", (next.leaseMillis() + 999) / 1000 + 1);
+        if (next.holder() == null) {
+            spec.put("holderIdentity", "");
+        } else if (!identity().endsWith("_" + next.holder())) {
+            spec.put("holderIdentity", instance + "_" + next.holder());
+            spec.put("acquireTime", time);
+            spec.put("leaseTransitions", (spec.getInt("leaseTransitions") + 1) & Integer.MAX_VALUE);
+        }
+        JsonObject lease = annotated(name, RECORD, format(next));
+        lease.put("spec", spec);
+        return lease;
+    }
+
+    /** Returns the note that a client has written, unless it has expired. A malformed one is a permanent error. */
+    Optional<LockNote> note() {
+        try {
+            return annotation(NOTE)
+                    .map(text -> text.split(" ", 4))
+                    .filter(fields -> !date.isAfter(Instant.parse(fields[2])))
+                    .map(fields -> new LockNote(Long.parseLong(fields[0]), Instant.parse(fields[1]), fields[3]));
+        } catch (RuntimeException e) {
+            throw new LockBackendException(
+                    lockName().orElse(""), Kind.PERMANENT, "the annotation " + NOTE + " is malformed; delete it", e);
+        }
+    }
+
+    /** Returns a note with the identity of another program's leader, which writes none, while that program renews. */
+    Optional<LockNote> noteOfForeignHolder() {
+        return usableRecord()
+                .filter(record -> foreignHolder().equals(record.holder()))
+                .filter(record -> !date.isAfter(lastWrite().plusSeconds(durationSeconds())))
+                .map(record -> new LockNote(
+                        record.token(), Instant.parse(spec().getString("acquireTime", date.toString())), identity()));
+    }
+
+    JsonObject withNote(String name, LockNote note, Duration kept) {
+        return annotated(name, NOTE, note.token() + " " + note.since() + " " + date.plus(kept) + " " + note.text());
+    }
+
+    /** Returns whether a client has created this Lease, and its deletion loses no holder, note or token. */
+    boolean isUnusedFor(Duration unused) {
+        try {
+            LockRecord record = record("");
+            return MANAGER.equals(child(metadata(), "labels").getString(MANAGED_BY))
+                    && !date.isBefore(lastWrite().plus(unused))
+                    && record.holder() == null
+                    && record.lastToken() <= tokenFloor()
+                    && note().isEmpty();
+        } catch (LockBackendException malformed) {
+            return false;
+        }
+    }
+
+    /** Returns the conditions under which the server has exactly this state of the Lease. */
+    JsonObject preconditions() {
+        return new JsonObject(Map.of("uid", metadata().getString("uid"), "resourceVersion", Long.toString(version())));
+    }
+
+    /** The server dates the last write of each program. Those dates are absent for a Lease that was created bare. */
+    private Instant lastWrite() {
+        return metadata().getArray("managedFields", new JsonArray()).stream()
+                .map(entry -> ((JsonObject) entry).getString("time"))
+                .filter(Objects::nonNull)
+                .map(Instant::parse)
+                .max(Comparator.naturalOrder())
+                .orElseGet(() -> Instant.parse(metadata().getString("creationTimestamp")));
+    }
+
+    private JsonObject annotated(String name, String key, String value) {
+        JsonObject annotations = new JsonObject(child(metadata(), "annotations"));
+        annotations.putAll(Map.of(NAME, name, key, value));
+        JsonObject metadata = new JsonObject(metadata());
+        metadata.put("annotations", annotations);
+        metadata.remove("managedFields"); // the server keeps its own
+        JsonObject lease = new JsonObject(json);
+        lease.put("metadata", metadata);
+        return lease;
+    }
+
+    private long version() {
+        return Long.parseLong(metadata().getString("resourceVersion"));
+    }
+
+    private long tokenFloor() {
+        return Math.multiplyExact(version(), TOKENS_PER_VERSION);
+    }
+
+    private String identity() {
+        return spec().getString("holderIdentity", "");
+    }
+
+    private Holder foreignHolder() {
+        return Holder.parse(LeaseNames.hash(identity()));
+    }
+
+    private long durationSeconds() {
+        return spec().getLong("leaseDurationSeconds");
+    }
+
+    private Optional<String> annotation(String key) {
+        return Optional.ofNullable(child(metadata(), "annotations").getString(key));
+    }
+
+    private JsonObject metadata() {
+        return child(json, "metadata");
+    }
+
+    private JsonObject spec() {
+        return child(json, "spec");
+    }
+
+    private static JsonObject child(JsonObject parent, String key) {
+        return parent.getObject(key, new JsonObject());
+    }
+
+    private static String format(LockRecord record) {
+        return record.version() + " " + Objects.toString(record.holder(), "-") + " " + record.token() + " "
+                + record.lastToken() + " " + record.leaseMillis() + " " + Objects.toString(record.releasedBy(), "-");
+    }
+
+    private static LockRecord parse(String text) {
+        String[] fields = text.split(" ", -1);
+        return new LockRecord(
+                Long.parseLong(fields[0]),
+                holder(fields[1]),
+                Long.parseLong(fields[2]),
+                Long.parseLong(fields[3]),
+                Long.parseLong(fields[4]),
+                holder(fields[5]));
+    }
+
+    private static @Nullable Holder holder(String text) {
+        return text.equals("-") ? null : Holder.parse(text);
+    }
+}

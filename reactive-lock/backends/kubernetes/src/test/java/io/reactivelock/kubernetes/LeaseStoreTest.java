@@ -1,0 +1,206 @@
+package io.reactivelock.kubernetes;
+
+import static io.reactivelock.kubernetes.TestNamespace.LEASE;
+import static io.reactivelock.kubernetes.TestNamespace.PATIENCE;
+import static io.reactivelock.kubernetes.TestNamespace.attempt;
+import static io.reactivelock.kubernetes.TestNamespace.await;
+import static io.reactivelock.kubernetes.TestNamespace.get;
+import static io.reactivelock.kubernetes.TestNamespace.granted;
+import static io.reactivelock.testkit.LockBackendContract.newHolder;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.grack.nanojson.JsonObject;
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.LeaderElection;
+import io.reactivelock.recipes.LockedJob;
+import io.reactivelock.record.RecordStore;
+import io.reactivelock.record.RecordStoreContract;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.testservers.KubernetesExtension;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import reactor.core.Disposable;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.test.scheduler.VirtualTimeScheduler;
+
+/** Checks the Leases themselves: their tokens after a deletion, their other users, and their removal. */
+@ExtendWith(KubernetesExtension.class)
+@Tag("full")
+class LeaseStoreTest implements RecordStoreContract {
+    private static final String NAME = "billing";
+
+    private final TestNamespace namespace = new TestNamespace();
+
+    private final LeaseApi api = new LeaseApi(namespace.connections(), namespace.name, Schedulers.parallel());
+
+    private final LockBackend backend = namespace.backend();
+    private final Holder holder = newHolder();
+
+    @AfterEach
+    void close() {
+        api.close();
+        namespace.close();
+    }
+
+    @Override
+    public RecordStore store() {
+        return new LeaseStore(api, "pod-1");
+    }
+
+    @Test
+    @DisplayName("D1: tokens rise after a held Lease is deleted, however many a grant asks for")
+    void raisesTokensAfterADeletion() {
+        long last = 0;
+        for (int round = 0; round < 5; round++) {
+            AcquireCommand greedy = new AcquireCommand(NAME, newHolder(), LEASE, 0, Integer.MAX_VALUE);
+            AttemptResult.Granted grant = get(backend.tryAcquire(greedy).cast(AttemptResult.Granted.class));
+            assertThat(grant.token()).isGreaterThan(last);
+            last = grant.token() + grant.tokens() - 1;
+            namespace.delete(NAME);
+        }
+    }
+
+    @Test
+    @DisplayName("B3: a renewal does not revive a deleted Lease")
+    void losesADeletedLease() {
+        granted(backend, NAME, holder);
+        namespace.delete(NAME);
+
+        assertThat(renew()).isEqualTo(new RenewalResult.Lost(holder));
+        assertThat(namespace.leaseNames()).isEmpty();
+    }
+
+    @Test
+    void renewsALeaseThatSomeoneHasLabelledAndKeepsTheLabel() {
+        granted(backend, NAME, holder);
+        namespace.send("PATCH", NAME, "{\"metadata\": {\"labels\": {\"team\": \"payments\"}}}");
+
+        assertThat(renew()).isInstanceOf(RenewalResult.Renewed.class);
+        assertThat(namespace.send("GET", NAME, "").body()).contains("\"team\":\"payments\"");
+    }
+
+    @Test
+    void writesTheSpecThatClientGoReads() {
+        get(backend.tryAcquire(new AcquireCommand(NAME, holder, Duration.ofMillis(600_001), 0, 1)));
+        JsonObject first = namespace.spec(NAME);
+        assertThat(first)
+                .containsEntry("holderIdentity", "pod-1_" + holder)
+                .containsEntry("leaseDurationSeconds", 602)
+                .containsEntry("leaseTransitions", 1);
+
+        renew();
+        assertThat(namespace.spec(NAME))
+                .containsEntry("acquireTime", first.get("acquireTime"))
+                .containsEntry("leaseTransitions", 1);
+
+        get(backend.release(NAME, holder));
+        assertThat(namespace.spec(NAME)).containsEntry("holderIdentity", "");
+    }
+
+    @Test
+    @DisplayName("B1: another program's holder keeps the Lease for its own duration, whatever its dates say")
+    void waitsForAForeignHolder() {
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        backend.start(time);
+        long before = granted(backend, NAME, holder);
+        namespace.send("PATCH", NAME, """
+                {"spec": {"holderIdentity": "go-1", "leaseDurationSeconds": 3600,
+                          "renewTime": "2001-01-01T00:00:00.000000Z"}}""");
+
+        assertThat(renew()).isEqualTo(new RenewalResult.Lost(holder));
+        assertThat(get(backend.notes().orElseThrow().read(NAME)).text()).isEqualTo("go-1");
+        time.advanceTimeBy(Duration.ofMinutes(59));
+        assertThat(get(attempt(backend, NAME, newHolder()))).isInstanceOf(AttemptResult.Busy.class);
+        time.advanceTimeBy(Duration.ofSeconds(60 + 73)); // with the margin of 2%
+        assertThat(granted(backend, NAME, newHolder())).isGreaterThan(before);
+    }
+
+    @Test
+    @DisplayName("D11: only free Leases of clients are deleted, and no token or note is lost")
+    void deletesUnusedLeases() {
+        long token = granted(backend, "unused", holder);
+        get(backend.release("unused", holder));
+        granted(backend, "held", holder);
+        get(backend.tryAcquire(new AcquireCommand("raised", holder, LEASE, Long.MAX_VALUE / 2, 1)));
+        get(backend.release("raised", holder));
+        get(backend.notes().orElseThrow().write("noted", 1, "ran", LEASE));
+        namespace.create(namespace.leases(), "metadata: {name: foreign}");
+        granted(backend, "foreign", holder);
+        get(backend.release("foreign", holder));
+
+        assertThat(get(backend.forgetUnused("", Duration.ofHours(1)))).isFalse();
+        assertThat(get(backend.forgetUnused("other", Duration.ZERO))).isFalse();
+        assertThat(namespace.leaseNames()).contains("unused");
+
+        assertThat(get(backend.forgetUnused("", Duration.ZERO))).isFalse();
+        assertThat(namespace.leaseNames()).containsExactlyInAnyOrder("held", "raised", "noted", "foreign");
+        assertThat(granted(backend, "unused", newHolder())).isGreaterThan(token);
+    }
+
+    @Test
+    @DisplayName("A9: a malformed note is a permanent error that disturbs neither the lock nor the sweep")
+    void reportsAMalformedNote() {
+        granted(backend, NAME, holder);
+        namespace.send("PATCH", NAME, "{\"metadata\": {\"annotations\": {\"reactivelock.io/note\": \"hello\"}}}");
+
+        AccessTest.assertFails(backend.notes().orElseThrow().read(NAME), Kind.PERMANENT, "is malformed");
+        assertThat(get(backend.release(NAME, holder))).isTrue();
+        assertThat(get(backend.forgetUnused("", Duration.ZERO))).isFalse();
+        assertThat(namespace.leaseNames()).containsExactly(NAME);
+    }
+
+    @Test
+    void keepsALeaseThatWasTakenAfterTheSweepReadIt() {
+        granted(backend, NAME, holder);
+        get(backend.release(NAME, holder));
+        LeaseObject seen = get(api.get(NAME));
+        granted(backend, NAME, newHolder());
+
+        api.delete(NAME, seen.preconditions()).block(PATIENCE);
+
+        assertThat(namespace.leaseNames()).containsExactly(NAME);
+    }
+
+    @Test
+    @DisplayName("I3, I6: other instances see the leader and the last run of a job")
+    void reportsTheLeaderAndTheLastRun() {
+        LockClient locks = LockClient.create(backend);
+        LockRequest request = LockRequest.of(NAME).leaseTime(LEASE).waitTime(PATIENCE);
+        LockRequest report = LockRequest.of("daily:report").leaseTime(LEASE).waitTime(PATIENCE);
+        Disposable term = LeaderElection.create(locks, "pod-3")
+                .takePart(request, lease -> Mono.never())
+                .subscribe();
+        try {
+            get(LockedJob.create(locks, report, "pod-3").skipIfHeld(lease -> Mono.just("done")));
+
+            await(() ->
+                    get(LeaderElection.create(locks, "pod-4").leader(request).hasElement()));
+            assertThat(get(LeaderElection.create(locks, "pod-4").leader(request))
+                            .instance())
+                    .isEqualTo("pod-3");
+            await(() -> get(LockedJob.create(locks, report, "pod-4").lastRun().hasElement()));
+            assertThat(get(LockedJob.create(locks, report, "pod-4").lastRun()).instance())
+                    .isEqualTo("pod-3");
+        } finally {
+            term.dispose();
+            locks.close().block(PATIENCE);
+        }
+    }
+
+    private RenewalResult renew() {
+        return get(backend.renew(List.of(new Renewal(NAME, holder, LEASE))).single());
+    }
+}
