@@ -48,9 +48,9 @@ final class Demo implements Callable<Integer> {
             names = "--locks",
             paramLabel = "STORE",
             defaultValue = "redis",
-            description = "lock store: redis, postgres, mysql, mariadb, etcd, zookeeper, mongodb, hazelcast or quorum"
-                    + " (three Redis servers). With postgres, mysql and mariadb, one database has the locks and the"
-                    + " stock. You must install etcd, MySQL and MariaDB (default: redis)")
+            description = "lock store: redis, postgres, mysql, mariadb, etcd, zookeeper, kubernetes, mongodb,"
+                    + " hazelcast or quorum (three Redis servers). With postgres, mysql and mariadb, one database has"
+                    + " the locks and the stock. You must install etcd, Kubernetes, MySQL and MariaDB (default: redis)")
     private LockStore locks = LockStore.REDIS;
 
     @Option(names = "--redis", paramLabel = "URI", description = "use your own Redis, such as redis://host:6379")

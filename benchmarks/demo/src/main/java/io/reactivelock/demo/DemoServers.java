@@ -4,6 +4,7 @@ import io.r2dbc.spi.ConnectionFactoryOptions;
 import io.reactivelock.hazelcast.HazelcastLockBackend;
 import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.HazelcastCluster;
+import io.reactivelock.testservers.KubernetesServer;
 import io.reactivelock.testservers.MongoServer;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
@@ -67,6 +68,7 @@ record DemoServers(
             case REDIS -> namedRedis.or(() -> Optional.of(embeddedRedis(resources)));
             case ETCD -> Optional.of(etcd(resources));
             case ZOOKEEPER -> Optional.of(zooKeeper(resources));
+            case KUBERNETES -> Optional.of(kubernetes(resources));
             case MONGODB -> Optional.of(mongo(resources));
             case HAZELCAST -> Optional.of(hazelcast(resources));
             case QUORUM -> Optional.of(quorum(resources));
@@ -136,6 +138,22 @@ record DemoServers(
         });
         EtcdServer server = resources.open(() -> start("etcd", "try --locks=redis", EtcdServer::start));
         return new Server(server.uri(), server.description(), false);
+    }
+
+    private static Server kubernetes(Resources resources) {
+        KubernetesServer.missing().ifPresent(reason -> {
+            throw new DemoException("Kubernetes cannot be started: " + reason + ".");
+        });
+        KubernetesServer server =
+                resources.open(() -> start("Kubernetes", "try --locks=redis", KubernetesServer::start));
+        String uri = Session.KUBERNETES
+                + String.join(
+                        ",",
+                        server.url(),
+                        server.newNamespace(),
+                        server.caFile().toString(),
+                        server.tokenFile().toString());
+        return new Server(uri, "kube-apiserver, embedded, " + server.url(), false);
     }
 
     private static Server quorum(Resources resources) {

@@ -13,6 +13,8 @@ enum LockStore {
     MARIADB,
     ETCD,
     ZOOKEEPER,
+    /** The Leases of an API server without nodes. */
+    KUBERNETES,
     /** MongoDB, or an emulator if the machine has no MongoDB. */
     MONGODB,
     HAZELCAST,

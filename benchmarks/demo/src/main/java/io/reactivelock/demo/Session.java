@@ -2,11 +2,13 @@ package io.reactivelock.demo;
 
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.kubernetes.KubernetesLockBackend;
 import io.reactivelock.mongodb.MongoLockBackend;
 import io.reactivelock.quorum.QuorumLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.zookeeper.ZooKeeperLockBackend;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -24,6 +26,9 @@ final class Session {
 
     /** The prefix of the comma-separated addresses of a quorum. */
     static final String QUORUM = "quorum:";
+
+    /** Precedes the url, the namespace, the certificate's file and the token's file, separated by commas. */
+    static final String KUBERNETES = "kubernetes:";
 
     private static final Duration SHORTEST_SESSION = Duration.ofSeconds(1);
 
@@ -88,6 +93,15 @@ final class Session {
                     Stream.of(server.substring(QUORUM.length()).split(",", -1))
                             .map(RedisLockBackend::create)
                             .toArray(LockBackend[]::new));
+        }
+        if (server.startsWith(KUBERNETES)) {
+            String[] parts = server.substring(KUBERNETES.length()).split(",", -1);
+            return KubernetesLockBackend.builder()
+                    .url(parts[0])
+                    .namespace(parts[1])
+                    .caFile(Path.of(parts[2]))
+                    .tokenFile(Path.of(parts[3]))
+                    .build();
         }
         if (server.startsWith(HazelcastLocks.SCHEME)) {
             return new HazelcastLocks(server);

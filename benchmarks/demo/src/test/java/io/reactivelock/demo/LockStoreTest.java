@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.testservers.KubernetesServer;
 import io.reactivelock.testservers.PostgresServer;
 import java.time.Duration;
 import java.util.Objects;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +31,9 @@ class LockStoreTest {
     void aWorkerAcquiresALockInEachStore(LockStore store) {
         if (store == LockStore.ETCD) {
             DemoShopTest.assumeEtcd();
+        }
+        if (store == LockStore.KUBERNETES) {
+            KubernetesServer.missing().ifPresent(Assumptions::abort);
         }
         try (Resources resources = new Resources()) {
             String stock = PostgresServer.shared().r2dbcUrl();

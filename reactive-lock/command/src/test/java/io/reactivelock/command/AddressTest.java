@@ -61,6 +61,8 @@ class AddressTest {
             mariadb://u@localhost/d?ssl-ca=ca                            | verify-full
             etcds://localhost                                            | verify-full
             zookeeper://localhost?ssl=true                               | verify-full
+            kubernetes://localhost/shop                                  | verify-full
+            kubernetes://localhost/shop?sslmode=disable                  | disable
             mongodb+srv://localhost                                      | verify-full
             mongodb://localhost/?tls=true&tlsAllowInvalidHostnames=true  | verify-ca
             mongodb://localhost/?tls=true&tlsInsecure=true               | require

@@ -15,6 +15,8 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.EtcdExtension;
 import io.reactivelock.testservers.EtcdServer;
+import io.reactivelock.testservers.KubernetesExtension;
+import io.reactivelock.testservers.KubernetesServer;
 import io.reactivelock.testservers.MongoExtension;
 import io.reactivelock.testservers.MongoServer;
 import io.reactivelock.testservers.MySqlDatabase;
@@ -103,6 +105,48 @@ class StoresTest {
     @Test
     void runsJobsOnZooKeeper() throws IOException {
         excludesOn("zookeeper://" + ZooKeeperEnsemble.shared().connectString(), "");
+    }
+
+    @Test
+    @ExtendWith(KubernetesExtension.class)
+    void runsJobsOnKubernetes() throws IOException {
+        KubernetesServer server = KubernetesServer.shared();
+        excludesOn(kubernetesUrl(server, server.newNamespace()), "");
+    }
+
+    /** The pod is a folder and variables of the test's own. */
+    @Test
+    @ExtendWith(KubernetesExtension.class)
+    void runsAJobInAPodThatAnOperatorListsAndRevokes(@TempDir Path account) throws IOException {
+        KubernetesServer server = KubernetesServer.shared();
+        String namespace = server.newNamespace();
+        Files.copy(server.caFile(), account.resolve("ca.crt"));
+        Files.copy(server.tokenFile(), account.resolve("token"));
+        Files.writeString(account.resolve("namespace"), namespace);
+        Map<String, String> pod = Map.of(
+                "RLOCK_STORE",
+                "kubernetes://in-cluster?serviceAccount=" + account,
+                "KUBERNETES_SERVICE_HOST",
+                "127.0.0.1",
+                "KUBERNETES_SERVICE_PORT",
+                Integer.toString(server.port()));
+        Map<String, String> operator = Map.of("RLOCK_STORE", kubernetesUrl(server, namespace));
+
+        Started job = rlock(pod, scene.run(OBEDIENT, "--lease", "1h"));
+        scene.awaitStart();
+        Call list = Call.main(operator, List.of("ls"));
+        assertThat(list.code()).as(list.err()).isZero();
+        assertThat(list.out()).contains(scene.name);
+        Call revoke = Call.main(operator, List.of("revoke", "--yes", "--now", "--reason", "a test", scene.name));
+        assertThat(revoke.code()).as(revoke.err()).isZero();
+        scene.stop();
+
+        assertThat(job.code()).isEqualTo(76);
+    }
+
+    private static String kubernetesUrl(KubernetesServer server, String namespace) {
+        return "kubernetes://127.0.0.1:" + server.port() + "/" + namespace + "?sslrootcert=" + server.caFile()
+                + "&tokenFile=" + server.tokenFile();
     }
 
     @Test

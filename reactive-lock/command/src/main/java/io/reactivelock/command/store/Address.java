@@ -91,8 +91,8 @@ public record Address(
         String scheme = parts.group("scheme").toLowerCase(Locale.ROOT);
         StoreKind kind = StoreKind.of(scheme)
                 .orElseThrow(() -> new IllegalArgumentException("the scheme must be redis://, redis-sentinel://,"
-                        + " redis-cluster://, postgresql://, mysql://, mariadb://, etcd://, zookeeper:// or"
-                        + " mongodb://, but was " + scheme + "://"));
+                        + " redis-cluster://, postgresql://, mysql://, mariadb://, etcd://, zookeeper://,"
+                        + " kubernetes:// or mongodb://, but was " + scheme + "://"));
         List<Host> hosts = Arrays.stream(parts.group("hosts").split(",", -1))
                 .map(host -> host(host, kind))
                 .toList();

@@ -11,6 +11,7 @@ import io.reactivelock.command.terminal.CommandFailure;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.etcd.internal.EtcdChannels;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.kubernetes.KubernetesLockBackend;
 import io.reactivelock.mongodb.MongoLockBackend;
 import io.reactivelock.mongodb.internal.MongoDefaults;
 import io.reactivelock.spi.LockBackend;
@@ -19,6 +20,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.StringJoiner;
 import javax.net.ssl.SSLContext;
@@ -45,6 +47,7 @@ public final class Drivers {
             case POSTGRESQL, MYSQL, MARIADB -> SqlDriver.backend(address);
             case ETCD -> EtcdDriver.backend(address, prefix);
             case ZOOKEEPER -> ZooKeeperDriver.backend(address);
+            case KUBERNETES -> KubernetesDriver.backend(address);
             case MONGODB -> MongoDriver.backend(address);
         };
     }
@@ -149,6 +152,43 @@ public final class Drivers {
                 config.setProperty("zookeeper.ssl.keyStore.password", tls.keyPassword());
             }
             return config;
+        }
+    }
+
+    private static final class KubernetesDriver {
+        private static final String IN_CLUSTER = "in-cluster";
+
+        static OpenStore<LockBackend> backend(Address address) {
+            if (!address.user().isEmpty() || !address.password().isEmpty()) {
+                throw new IllegalArgumentException("a Kubernetes URL takes no login; set tokenFile or sslcert");
+            }
+            Tls tls = address.tls();
+            boolean inPod = address.host().name().equals(IN_CLUSTER);
+            String account = address.parameters().get("serviceAccount");
+            String tokenFile = address.parameters().get("tokenFile");
+            if (inPod && (address.host().hasPort() || !tls.isOn())) {
+                throw new IllegalArgumentException(IN_CLUSTER + " takes no port, and always uses TLS");
+            }
+            if (!inPod && account != null) {
+                throw new IllegalArgumentException("serviceAccount needs the host " + IN_CLUSTER);
+            }
+            KubernetesLockBackend.Builder builder = KubernetesLockBackend.builder();
+            if (!inPod) {
+                builder.url((tls.isOn() ? "https://" : "http://") + address.host());
+            }
+            if (account != null) {
+                builder.pod(System.getenv(), Path.of(account));
+            }
+            if (!address.database().isEmpty()) {
+                builder.namespace(address.database());
+            }
+            if (tokenFile != null) {
+                builder.tokenFile(Path.of(tokenFile));
+            }
+            if (tls.ca() != null || tls.cert() != null) {
+                builder.sslContext(Certificates.of(tls).context());
+            }
+            return OpenStore.withoutSchema(builder.build(), Mono.empty());
         }
     }
 

@@ -50,6 +50,7 @@ public enum StoreKind {
                     + " tcpAbortiveClose timezone tinyInt1isBit tlsProtocol transactionReplay useServerPrepStmts"),
     ETCD(2379, "etcd http", "etcds https", "user password"),
     ZOOKEEPER(2181, "zookeeper", "", ""),
+    KUBERNETES(443, "kubernetes", "", "tokenFile serviceAccount"),
     MONGODB(
             27017,
             "mongodb mongodb+srv",
@@ -102,6 +103,7 @@ public enum StoreKind {
             case MARIADB -> List.of(DISABLE, REQUIRE, VERIFY_CA, VERIFY_FULL, TUNNEL);
             case REDIS, SENTINEL, CLUSTER, ETCD, MONGODB -> List.of(DISABLE, REQUIRE, VERIFY_CA, VERIFY_FULL);
             case ZOOKEEPER -> List.of(DISABLE, VERIFY_FULL);
+            case KUBERNETES -> List.of(VERIFY_FULL, DISABLE);
         };
     }
 
