@@ -2,6 +2,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.kubernetes.KubernetesLockBackend;
 import java.nio.file.Path;
+import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 class Main {
@@ -11,6 +12,7 @@ class Main {
                 .namespace(System.getenv("KUBERNETES_NAMESPACE"))
                 .caFile(Path.of(System.getenv("KUBERNETES_CA")))
                 .tokenFile(Path.of(System.getenv("KUBERNETES_TOKEN")))
+                .replyTimeout(Duration.ofMinutes(2))
                 .build());
         locks.connect().block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
