@@ -123,6 +123,12 @@ public final class CallRunner<C> {
         return inAutoCommit(what, false, statements, e -> dialect.own(what, Stage.OPEN, e));
     }
 
+    /** Sends a query over a connection that bypasses the pool if it can, for a caller that holds one of the pool's. */
+    public Mono<Reply> askBeside(String query) {
+        return new Lender<>(pool.beside().map(second -> new Link<>(second, dialect, timeouts)), timeouts)
+                .lend(second -> second.send(query));
+    }
+
     /** Runs the guard's own statements in auto-commit. */
     public <T> Mono<T> committed(String what, Function<Link<?>, Mono<T>> statements) {
         return inAutoCommit(what, false, statements, e -> dialect.own(what, Stage.COMMIT, e));

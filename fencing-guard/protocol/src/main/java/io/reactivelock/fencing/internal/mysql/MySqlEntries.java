@@ -194,7 +194,7 @@ final class MySqlEntries implements Entries {
         }
         return fences.releasedTriggers().concern(statement, hasPassedRow)
                 ? fences.releasedTriggers()
-                        .exist(link)
+                        .exist(link, !isHidden)
                         .filter(Boolean::booleanValue)
                         .flatMap(exist -> hold("write"))
                         .doOnSuccess(passed -> hasPassedRow = true)

@@ -47,10 +47,11 @@ final class MySqlFences implements Fences {
     private final MySqlDefinitions definitions;
     private final MySqlUpdates updates;
     private final GuardObservation observation;
-    private final MySqlReleasedTriggers releasedTriggers = new MySqlReleasedTriggers();
+    private final MySqlReleasedTriggers releasedTriggers;
 
     MySqlFences(CallRunner<?> runner, MySqlDialect dialect, Leases leases) {
         this.runner = runner;
+        this.releasedTriggers = new MySqlReleasedTriggers(runner);
         this.dialect = dialect;
         this.errors = dialect.errors();
         this.leases = leases;
