@@ -160,7 +160,8 @@ public interface LockClient {
 
     /**
      * Deletes what the store keeps for unused locks whose names start with a prefix. The call is optional: an active
-     * client does this for all names every ten minutes, an hour after their last use. Only the SQL stores need it.
+     * client does this for all names every ten minutes, an hour after their last use. Only the SQL stores and
+     * Kubernetes need it.
      *
      * <p>Each subscription deletes in bounded steps, and completes after the last. Fails with
      * {@link LockBackendException} if a step fails. Cancelling stops after the current step. The next token of a deleted

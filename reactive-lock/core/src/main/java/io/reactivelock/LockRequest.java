@@ -49,6 +49,7 @@ public final class LockRequest {
     private final long tokenAbove;
     private final @Nullable Permits permits;
     private final boolean uncancellable;
+    private final boolean reentrant;
 
     /** A mutable copy that a setter changes before the constructor validates it. */
     private static final class Draft {
@@ -64,6 +65,7 @@ public final class LockRequest {
         private long tokenAbove;
         private @Nullable Permits permits;
         private boolean uncancellable;
+        private boolean reentrant;
 
         /** Creates a draft with the defaults. */
         Draft() {
@@ -86,6 +88,7 @@ public final class LockRequest {
             tokenAbove = from.tokenAbove;
             permits = from.permits;
             uncancellable = from.uncancellable;
+            reentrant = from.reentrant;
         }
     }
 
@@ -102,6 +105,7 @@ public final class LockRequest {
         tokenAbove = draft.tokenAbove;
         permits = draft.permits;
         uncancellable = draft.uncancellable;
+        reentrant = draft.reentrant;
         requireRules();
     }
 
@@ -141,6 +145,7 @@ public final class LockRequest {
         tokenAbove = terms.tokenAbove;
         permits = terms.permits;
         uncancellable = terms.uncancellable;
+        reentrant = terms.reentrant;
     }
 
     /**
@@ -345,6 +350,44 @@ public final class LockRequest {
         return uncancellable;
     }
 
+    /**
+     * Lets a chain or a thread that holds this lock take it again, from the same client. The inner lease has the outer
+     * token, and nothing is sent to the store. Its release leaves the lock held, and it is lost if the outer lease ends
+     * first.
+     *
+     * <p>Parallel branches take turns, in order and within their wait time, because no fence can separate writers with one
+     * token. A single try skips while another branch has its turn. The outer code itself is not excluded from its branches.
+     * The other terms of the outer request stay in force. Permits never re-enter.
+     *
+     * @return a changed copy
+     */
+    public LockRequest reentrant() {
+        return withReentry(true);
+    }
+
+    /**
+     * Undoes {@link #reentrant()}, for code that needs a grant of its own and gets its terms from elsewhere.
+     *
+     * @return a request that does not re-enter
+     */
+    public LockRequest nonReentrant() {
+        return withReentry(false);
+    }
+
+    private LockRequest withReentry(boolean value) {
+        if (reentrant == value) {
+            return this;
+        }
+        Draft draft = new Draft(this);
+        draft.reentrant = value;
+        return new LockRequest(draft);
+    }
+
+    /** {@return whether the request is {@link #reentrant() re-entrant}, which one for permits never is} */
+    public boolean isReentrant() {
+        return reentrant && permits == null;
+    }
+
     /** {@return the lock name} */
     public String name() {
         return name;
@@ -435,6 +478,7 @@ public final class LockRequest {
                 && driftMargin().equals(that.driftMargin())
                 && tokenAbove == that.tokenAbove
                 && uncancellable == that.uncancellable
+                && reentrant == that.reentrant
                 && permits().equals(that.permits());
     }
 
@@ -451,6 +495,7 @@ public final class LockRequest {
                 driftMargin(),
                 tokenAbove,
                 uncancellable,
+                reentrant,
                 permits);
     }
 

@@ -24,12 +24,27 @@ public final class LockTimeoutException extends LockException {
      * @param heldFor the remaining time of the other holder's lease without a renewal, or null if unknown
      */
     public LockTimeoutException(String lockName, Duration waitTime, @Nullable Duration heldFor) {
+        this(
+                lockName,
+                waitTime,
+                heldFor,
+                heldFor == null
+                        ? "held by another holder"
+                        : "held by another holder for at most " + Texts.duration(heldFor) + " more");
+    }
+
+    /**
+     * Creates the exception for a wait whose reason is known.
+     *
+     * @param lockName the lock name
+     * @param waitTime the time that the caller has waited
+     * @param heldFor the longest remaining time of the holder's lease, or null if it is unknown
+     * @param reason the end of the message, which says who holds the lock
+     */
+    public LockTimeoutException(String lockName, Duration waitTime, @Nullable Duration heldFor, String reason) {
         super(
                 lockName,
-                "lock '" + lockName + "' not acquired within " + Texts.duration(waitTime)
-                        + (heldFor == null
-                                ? " (held by another holder)"
-                                : " (held by another holder for at most " + Texts.duration(heldFor) + " more)"),
+                "lock '" + lockName + "' not acquired within " + Texts.duration(waitTime) + " (" + reason + ")",
                 null);
         this.waitTime = waitTime;
         this.heldFor = heldFor;

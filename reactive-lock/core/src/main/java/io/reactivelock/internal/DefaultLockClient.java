@@ -38,6 +38,7 @@ public final class DefaultLockClient implements LockClient {
     private final LockBackend backend;
     private final LeaseTimes leaseTimes;
     private final ScopedWork scopedWork;
+    private final Reentries reentries = new Reentries();
     private final Sinks.Empty<Void> closed = Sinks.empty();
 
     public DefaultLockClient(LockBackend backend, LockClientOptions options) {
@@ -60,12 +61,12 @@ public final class DefaultLockClient implements LockClient {
 
     @Override
     public Mono<Lease> acquire(LockRequest request) {
-        return new MonoAcquire(sessionFor(request), checked(request), false);
+        return reentries.around(new MonoAcquire(sessionFor(request), checked(request), false));
     }
 
     @Override
     public Mono<Lease> tryAcquire(LockRequest request) {
-        return new MonoAcquire(sessionFor(request), checked(request), true);
+        return reentries.around(new MonoAcquire(sessionFor(request), checked(request), true));
     }
 
     private BackendSession sessionFor(LockRequest request) {

@@ -16,6 +16,11 @@ public final class LeaseContext {
         return context.put(Lease.class, lease).put(new Key(lease.name()), lease);
     }
 
+    /** Removes the lease of one lock name. */
+    static Context without(Context context, String name) {
+        return context.delete(new Key(name));
+    }
+
     /** Returns the innermost lease around the subscriber. */
     public static Optional<Lease> innermost(ContextView context) {
         return context.getOrEmpty(Lease.class);

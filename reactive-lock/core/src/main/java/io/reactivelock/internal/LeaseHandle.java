@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
  * The user's reference to a lease. The engine holds only the {@link NamedLease} strongly, so it notices when the handle
  * becomes unreachable, and stops renewing a lease that can never be released. (C9)
  */
-final class LeaseHandle implements Lease {
+class LeaseHandle implements Lease {
     final NamedLease lease;
 
     LeaseHandle(NamedLease lease) {
@@ -42,6 +42,11 @@ final class LeaseHandle implements Lease {
     @Override
     public boolean hasAdvanced(Object fence) {
         return lease.hasAdvanced(fence);
+    }
+
+    @Override
+    public void noteAdvanced(Object fence) {
+        lease.noteAdvanced(fence);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.reactivelock.internal;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.OwnLockException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
@@ -25,10 +26,7 @@ final class MonoAcquire extends Mono<Lease> {
     @Override
     public void subscribe(CoreSubscriber<? super Lease> actual) {
         if (isHeldByChain(actual.currentContext())) {
-            Operators.error(
-                    actual,
-                    new IllegalStateException("lock '" + request.name() + "' is already held by this chain, which"
-                            + " would wait for itself; use the lease in the Reactor Context"));
+            Operators.error(actual, new OwnLockException(request.name(), "chain"));
         } else {
             actual.onSubscribe(new AcquireSubscription(this, actual));
         }
@@ -39,6 +37,6 @@ final class MonoAcquire extends Mono<Lease> {
         return !context.isEmpty()
                 && LeaseContext.named(context, request.name()).orElse(null) instanceof LeaseHandle outer
                 && outer.lease.lock.session == session
-                && outer.isValid();
+                && outer.lease.isValid();
     }
 }

@@ -46,11 +46,13 @@ final class NamedLease implements Lease {
     final NamedLock lock;
     final Grant grant;
     private final ClientRuntime runtime;
-    private final LockRequest request;
+    final LockRequest request;
     private final FencingToken token;
-    private final @Nullable Object advancedFence;
     private final @Nullable AcquireSite site;
     private final long heldSince;
+
+    /** The key of one fence, so that the usual lease allocates nothing for it, or a {@link Several}. */
+    private volatile @Nullable Object advancedFence;
 
     /** The request, or its times after a change of the lease time. (C12) */
     private LockRequest terms;
@@ -437,7 +439,23 @@ final class NamedLease implements Lease {
 
     @Override
     public boolean hasAdvanced(Object fence) {
-        return fence.equals(advancedFence);
+        return includes(advancedFence, fence);
+    }
+
+    @Override
+    public synchronized void noteAdvanced(Object fence) {
+        Object earlier = advancedFence;
+        if (!includes(earlier, fence)) {
+            advancedFence = earlier == null ? fence : new Several(fence, earlier);
+        }
+    }
+
+    private record Several(Object last, Object earlier) {}
+
+    private static boolean includes(@Nullable Object fences, Object fence) {
+        return fences instanceof Several several
+                ? fence.equals(several.last) || includes(several.earlier, fence)
+                : fence.equals(fences);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.RenewalResult;
+import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
@@ -35,6 +36,9 @@ import reactor.core.CoreSubscriber;
  * Calls to subscribers, drivers and schedulers are effects of the step, and run after the monitor is released.
  */
 final class NamedLock extends TimerEntry {
+    private static final String OF_THIS_CLIENT = "held by another holder in this same client; if that is the caller"
+            + " itself, pass its lease on, and make the request reentrant()";
+
     /** The request that created this object. All waiters share its lock name and lease time. */
     final LockRequest terms;
 
@@ -189,11 +193,14 @@ final class NamedLock extends TimerEntry {
     }
 
     private LockException deadlineError(AcquireSubscription waiter) {
-        if (seat == null) {
-            return new LockTimeoutException(terms.name(), waiter.request.waitTime(), null);
-        }
-        boolean waitedForLease = lease != null || returnedGrants != waiter.returnedGrantsAtJoin;
-        return seat.deadlineError(waiter.request.waitTime(), waitedForLease);
+        Duration waitTime = waiter.request.waitTime();
+        LockException error = seat == null
+                ? new LockTimeoutException(terms.name(), waitTime, null)
+                : seat.deadlineError(waitTime, lease != null || returnedGrants != waiter.returnedGrantsAtJoin);
+        return lease != null && error instanceof LockTimeoutException timeout
+                ? new LockTimeoutException(
+                        terms.name(), waitTime, timeout.heldFor().orElse(null), OF_THIS_CLIENT)
+                : error;
     }
 
     // Events of the seat

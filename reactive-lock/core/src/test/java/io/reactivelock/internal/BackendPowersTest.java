@@ -256,8 +256,8 @@ class BackendPowersTest {
                         IllegalStateException.class,
                         e -> assertThat(e)
                                 .hasMessage(
-                                        "lock 'a' is already held by this chain, which would wait for itself; use the lease"
-                                                + " in the Reactor Context"));
+                                        "lock 'a' is already held by this chain, which would wait for itself; make the"
+                                                + " request reentrant(), or go on with the lease that the chain has"));
         assertThat(backend.attempts).hasSize(1);
     }
 

@@ -18,6 +18,7 @@ import kotlinx.coroutines.NonCancellable
 import kotlinx.coroutines.TimeoutCancellationException
 import kotlinx.coroutines.awaitCancellation
 import kotlinx.coroutines.cancelAndJoin
+import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.flow.flow
@@ -58,6 +59,27 @@ class CoroutineLockClientTest {
 
     /** Polls, because a cancel does not wait for the release that it sends. */
     private suspend fun expectFree() = withTimeout(30_000) { while (isHeld) yield() }
+
+    @Test
+    @DisplayName("A16: parallel coroutines that re-enter store each sale")
+    fun parallelCoroutinesStoreEachSale() = runBlocking<Unit> {
+        val again = request.waitTime(Duration.ofMinutes(1)).reentrant()
+        var sold = 0
+        locks.withLock(again) {
+            coroutineScope {
+                repeat(100) {
+                    launch {
+                        locks.withLock(again) {
+                            val read = sold
+                            yield()
+                            sold = read + 1
+                        }
+                    }
+                }
+            }
+        }
+        assertThat(sold).isEqualTo(100)
+    }
 
     @Test
     @DisplayName("B17: no work starts on a lost lease")

@@ -99,7 +99,7 @@ public final class LeaderElection {
     private <T> Flux<T> untilWorkEnds(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        return locks.<T>withLockMany(request, term -> withNote(request, term, work))
+        return locks.<T>withLockMany(request.nonReentrant(), term -> withNote(request, term, work))
                 .retryWhen(Retry.from(ends -> {
                     Setbacks setbacks = new Setbacks(request);
                     return ends.concatMap(end -> setbacks.beforeNextCampaign(end.failure()))

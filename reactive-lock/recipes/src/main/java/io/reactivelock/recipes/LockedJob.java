@@ -58,7 +58,7 @@ public final class LockedJob {
 
     private LockedJob(LockClient locks, LockRequest request, String instance) {
         this.locks = locks;
-        this.request = request;
+        this.request = request.nonReentrant();
         this.instance = instance;
         this.clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
         this.notes = new Notes(locks, clock);

@@ -67,7 +67,8 @@ record JobTerms(
 
     /** The lease always renews, so a lock can last longer than the store's longest lease. */
     LockRequest request(LockConfiguration job) {
-        LockRequest request = BlockingRequests.of(template.name(job.getName()), leaseTime(job), MAX_RENEWAL_INTERVAL);
+        LockRequest request =
+                BlockingRequests.of(template.name(job.getName()).nonReentrant(), leaseTime(job), MAX_RENEWAL_INTERVAL);
         return keepAlive ? request : request.maxHold(max(job.getLockAtMostFor(), Duration.ofNanos(1)));
     }
 

@@ -43,7 +43,7 @@ final class Acquirer {
             @Nullable FencingGuard guard,
             @Nullable RenewableLockRegistry<? extends DistributedLock> old) {
         this.locks = locks;
-        this.template = template;
+        this.template = template.nonReentrant(); // the registry counts its own re-entries
         this.unguarded = BlockingLockClient.create(locks).withoutInterruptOnLoss();
         this.guard = guard;
         this.old = old;

@@ -112,7 +112,10 @@ final class SimulatedService {
                 GRANTS,
                 above -> client.client().withLock(above, lease -> {
                     onLease(lease);
-                    return updates(lease);
+                    // Every third token does its updates in a re-entry, which a loss or a cancel must end too. (A15)
+                    return lease.token().value() % 3 == 0
+                            ? client.client().withLock(above.reentrant(), this::updates)
+                            : updates(lease);
                 }));
     }
 

@@ -24,6 +24,8 @@ class CirclesTest {
             "the interface's static factory creates its only implementation",
             Set.of("Lease", "LeaseContext"),
             "the interface's static method asks the class that keeps leases in the Context",
+            Set.of("NestedLease", "Turn", "Turns"),
+            "the turns of a lease signal to each waiter, whose own lease ends its turn",
             Set.of(
                     "AcquireSubscription",
                     "Attempt",

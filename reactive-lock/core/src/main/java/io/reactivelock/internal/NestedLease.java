@@ -1,0 +1,75 @@
+package io.reactivelock.internal;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLoss;
+import java.time.Duration;
+import reactor.core.publisher.Mono;
+
+/** The lease of a re-entry. It has the token and the terms of the outer lease, until its own release. */
+final class NestedLease extends LeaseHandle {
+    /** Keeps the outer lease reachable, and so renewed. (C9) */
+    final Lease outer;
+
+    final Turn turn;
+
+    NestedLease(Lease outer, Turn turn) {
+        super(turn.turns.grant);
+        this.outer = outer;
+        this.turn = turn;
+    }
+
+    @Override
+    public boolean isReentry() {
+        return true;
+    }
+
+    @Override
+    public Duration remaining() {
+        return turn.hasEnded ? Duration.ZERO : lease.remaining();
+    }
+
+    @Override
+    public boolean isValid() {
+        return !turn.hasEnded && lease.isValid();
+    }
+
+    @Override
+    public Mono<LeaseLoss> lost() {
+        return turn.lost;
+    }
+
+    @Override
+    public Mono<Boolean> renewFor(Duration leaseTime) {
+        return whileRunning(lease.renewFor(leaseTime));
+    }
+
+    @Override
+    public Mono<Boolean> holdAtLeastFor(Duration time) {
+        return whileRunning(lease.holdAtLeastFor(time));
+    }
+
+    @Override
+    public boolean holdAtMostFor(Duration time) {
+        return !turn.hasEnded && lease.holdAtMostFor(time);
+    }
+
+    private Mono<Boolean> whileRunning(Mono<Boolean> change) {
+        return Mono.defer(() -> turn.hasEnded ? Mono.just(false) : change);
+    }
+
+    /** Ends only the turn. If the grant is invalid, its own end is about to reach the turn, and reports a loss. */
+    @Override
+    public Mono<Boolean> release() {
+        return Mono.defer(() -> {
+            if (lease.isValid()) {
+                turn.turns.leave(turn);
+            }
+            return turn.lost.hasElement().map(isLost -> !isLost);
+        });
+    }
+
+    @Override
+    public String toString() {
+        return "re-entry of " + lease;
+    }
+}

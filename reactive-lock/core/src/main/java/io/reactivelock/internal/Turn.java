@@ -1,0 +1,148 @@
+package io.reactivelock.internal;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLoss;
+import io.reactivelock.LockTimeoutException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscription;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Operators;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * One re-entry: first a waiter with its deadline, and then the state behind a {@link NestedLease}. It forgets its
+ * subscriber and the outer lease when it signals, so that an abandoned lease still stops its renewals. (C9)
+ */
+final class Turn extends TimerEntry implements Subscription {
+    final Turns turns;
+    final LossSignal lost = new LossSignal();
+
+    // Changed under the monitor of the turns
+    final Turns.Level inner = new Turns.Level();
+
+    @Nullable
+    Turn parent;
+
+    @Nullable
+    LeaseLoss loss;
+
+    volatile boolean hasEnded;
+
+    private final MonoAcquire source;
+    private final ClientRuntime runtime;
+    private final long deadline;
+    private final AtomicBoolean isRequested = new AtomicBoolean();
+
+    /** Taken by the one signal, or by a cancel before it. A later cancel means nothing. (G2) */
+    private final AtomicReference<@Nullable Caller> caller;
+
+    private record Caller(CoreSubscriber<? super Lease> actual, Lease outer) {}
+
+    /** Tells {@link Reentries} that the outer lease was released during the wait. It never reaches a subscriber. */
+    static final class Released extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        final Duration waitLeft;
+
+        Released(Duration waitLeft) {
+            super("the outer lease was released", null, false, false);
+            this.waitLeft = waitLeft;
+        }
+    }
+
+    Turn(Turns turns, MonoAcquire source, Lease outer, CoreSubscriber<? super Lease> actual) {
+        this.turns = turns;
+        this.source = source;
+        this.runtime = source.session.runtime;
+        this.parent = outer instanceof NestedLease nested ? nested.turn : null;
+        this.deadline = runtime.clock.nanos() + source.request.waitTime().toNanos();
+        this.caller = new AtomicReference<>(new Caller(actual, outer));
+    }
+
+    boolean isSingleTry() {
+        return source.singleTry;
+    }
+
+    @Override
+    public void request(long n) {
+        if (Operators.validate(n) && isRequested.compareAndSet(false, true)) {
+            turns.join(this);
+            if (caller.get() != null) {
+                runtime.timers.schedule(this, deadline);
+                if (caller.get() == null) {
+                    runtime.timers.cancel(this); // another thread has signalled before the timer existed
+                }
+            }
+        }
+    }
+
+    @Override
+    public void cancel() {
+        if (take() != null) {
+            turns.leave(this);
+        }
+    }
+
+    @Override
+    void onDue(long now) {
+        if (turns.withdraw(this)) {
+            runtime.signalThreads.run(() -> fail(new LockTimeoutException(
+                    source.request.name(),
+                    source.request.waitTime(),
+                    null,
+                    "held by another branch of this holder, which has re-entered it; a branch must not wait for one that"
+                            + " waits for its turn")));
+        }
+    }
+
+    private @Nullable Caller take() {
+        Caller taken = caller.getAndSet(null);
+        runtime.timers.cancel(this);
+        return taken;
+    }
+
+    /** Emits the lease on the delivery scheduler, or on this thread if there is none or it rejects the task. */
+    void deliver() {
+        Scheduler scheduler = runtime.options.deliveryScheduler().orElse(null);
+        if (scheduler == null || ForeignCode.thrownBy(() -> scheduler.schedule(this::emit)) != null) {
+            emit();
+        }
+    }
+
+    private void emit() {
+        Caller taken = take();
+        if (taken == null) {
+            return;
+        }
+        Throwable thrown = ForeignCode.thrownBy(() -> taken.actual.onNext(new NestedLease(taken.outer, this)));
+        if (thrown == null) {
+            ForeignCode.run("A subscriber threw from onComplete after it received a lease", taken.actual::onComplete);
+        } else {
+            turns.leave(this);
+            ForeignCode.run(
+                    "A subscriber threw from onError after its onNext had failed", () -> taken.actual.onError(thrown));
+        }
+    }
+
+    void skip() {
+        Caller taken = take();
+        if (taken != null) {
+            ForeignCode.run("A subscriber threw from onComplete after an empty tryAcquire", taken.actual::onComplete);
+        }
+    }
+
+    void askStore() {
+        fail(new Released(Duration.ofNanos(Math.max(1_000_000, deadline - runtime.clock.nanos()))));
+    }
+
+    void fail(Throwable error) {
+        Caller taken = take();
+        if (taken != null) {
+            ForeignCode.run(
+                    "A subscriber threw from onError after a failed acquire", () -> taken.actual.onError(error));
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package io.reactivelock.testkit;
+
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLoss;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.test.scheduler.VirtualTimeScheduler;
+
+/** The rules of re-entry, in virtual time. (A15 to A17) */
+class ReentryTest {
+    private static final LockRequest PLAIN =
+            LockRequest.of("a").leaseTime(ofSeconds(30)).waitTime(ofSeconds(5));
+    private static final LockRequest AGAIN = PLAIN.reentrant();
+
+    private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+    private final InMemoryLockBackend store = InMemoryLockBackend.create(time);
+    private final LockClient locks = client();
+
+    @AfterEach
+    void dispose() {
+        time.dispose();
+    }
+
+    private LockClient client() {
+        return LockClient.create(store, LockClientOptions.defaults().scheduler(time));
+    }
+
+    private <T> CompletableFuture<@Nullable T> start(Mono<T> call) {
+        CompletableFuture<@Nullable T> result = call.toFuture();
+        time.advanceTime();
+        return result;
+    }
+
+    private CompletableFuture<@Nullable Lease> enter(Lease outer) {
+        return start(locks.acquire(AGAIN).contextWrite(outer::putInto));
+    }
+
+    private static <T> T now(CompletableFuture<@Nullable T> result) {
+        return Objects.requireNonNull(result.getNow(null));
+    }
+
+    private Lease outer() {
+        return now(start(locks.acquire(PLAIN)));
+    }
+
+    private long requests() {
+        return Stream.of(LockOperation.values()).mapToLong(store::calls).sum();
+    }
+
+    @Test
+    void aReentrySharesTheTokenAndSendsNothing() {
+        Lease outer = outer();
+        long before = requests();
+
+        Lease inner = now(enter(outer));
+        assertThat(inner.token()).isEqualTo(outer.token());
+        assertThat(List.of(outer.isReentry(), inner.isReentry())).containsExactly(false, true);
+        assertThat(now(start(inner.release()))).isTrue();
+
+        assertThat(List.of(outer.isValid(), inner.isValid())).containsExactly(true, false);
+        assertThat(requests()).isEqualTo(before);
+    }
+
+    @Test
+    void branchesTakeTurnsInOrderAndATrySkips() {
+        Lease outer = outer();
+        Lease first = now(enter(outer));
+        CompletableFuture<@Nullable Lease> cancelled = enter(outer);
+        CompletableFuture<@Nullable Lease> second = enter(outer);
+        CompletableFuture<@Nullable Lease> third = enter(outer);
+        cancelled.cancel(true);
+
+        assertThat(start(locks.tryAcquire(AGAIN).contextWrite(outer::putInto))).isCompletedWithValue(null);
+        assertThat(enter(first)).as("a re-entry of the running turn").isCompleted();
+        assertThat(second).isNotDone();
+        now(start(first.release()));
+
+        assertThat(now(second).isValid()).isTrue();
+        time.advanceTimeBy(ofSeconds(5));
+        assertThatThrownBy(third::join)
+                .hasCauseInstanceOf(LockTimeoutException.class)
+                .hasMessageContaining("another branch");
+    }
+
+    @Test
+    void aLossEndsAllTurnsAndRefusesFurtherOnes() {
+        Lease outer = outer();
+        Lease running = now(enter(outer));
+        CompletableFuture<@Nullable LeaseLoss> innermost =
+                start(now(enter(running)).lost());
+        CompletableFuture<@Nullable Lease> waiting = enter(outer);
+
+        store.endLease("a");
+        time.advanceTime();
+
+        assertThat(now(innermost).reason()).isEqualTo(LeaseLoss.Reason.TAKEN);
+        assertThat(now(start(running.release()))).isFalse();
+        assertThatThrownBy(waiting::join).hasCauseInstanceOf(LeaseLostException.class);
+        assertThatThrownBy(enter(outer)::join).hasCauseInstanceOf(LeaseLostException.class);
+        assertThat(store.heldBy("a")).isEmpty();
+    }
+
+    @Test
+    void aReleaseEndsTheRunningTurnAndSendsTheWaitersToTheStore() {
+        Lease outer = outer();
+        Lease running = now(enter(outer));
+        CompletableFuture<@Nullable Lease> waiting = enter(outer);
+
+        now(start(outer.release()));
+
+        assertThat(now(start(running.lost())).cause()).hasMessageContaining("the outer lease was released");
+        assertThat(now(waiting).token().value()).isGreaterThan(outer.token().value());
+        assertThatThrownBy(enter(running)::join).hasCauseInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
+    void aCallThatOutlivesItsTurnWaitsForTheNextOne() {
+        Lease outer = outer();
+        Lease first = now(enter(outer));
+        CompletableFuture<@Nullable Lease> second = enter(outer);
+        now(start(first.release()));
+
+        CompletableFuture<@Nullable Lease> detached = enter(first);
+        assertThat(detached).isNotDone();
+        now(start(now(second).release()));
+
+        assertThat(now(detached).token()).isEqualTo(outer.token());
+    }
+
+    @Test
+    void anotherClientAndAPlainRequestDoNotEnter() {
+        Lease inner = now(enter(outer()));
+
+        assertThat(start(client().tryAcquire(AGAIN).contextWrite(inner::putInto)))
+                .isCompletedWithValue(null);
+        assertThatThrownBy(start(locks.acquire(PLAIN).contextWrite(inner::putInto))::join)
+                .hasMessageContaining("would wait for itself", "reentrant()");
+        assertThatThrownBy(start(
+                        locks.acquire(AGAIN.tokenAbove(inner.token().value())).contextWrite(inner::putInto))::join)
+                .hasMessageContaining("cannot be re-entered with a token above");
+        assertThat(AGAIN.nonReentrant()).isEqualTo(PLAIN).isNotEqualTo(AGAIN);
+    }
+
+    @Test
+    void aTimeoutSaysThatTheSameClientHoldsTheLock() {
+        Lease outer = outer();
+        CompletableFuture<@Nullable Lease> withoutContext = start(locks.acquire(AGAIN));
+
+        time.advanceTimeBy(ofSeconds(5));
+
+        assertThatThrownBy(withoutContext::join).hasMessageContaining("this same client");
+        assertThat(outer.isValid()).isTrue();
+    }
+
+    @Test
+    void aReentryKnowsTheAdvancesAndChangesTheTermsOfItsGrant() {
+        Lease outer = outer();
+        outer.noteAdvanced("first");
+        Lease inner = now(enter(outer));
+        inner.noteAdvanced("second");
+
+        assertThat(Stream.of("first", "second", "third").map(outer::hasAdvanced))
+                .containsExactly(true, true, false);
+        assertThat(now(start(inner.renewFor(ofSeconds(90))))).isTrue();
+        assertThat(outer.remaining()).isGreaterThan(ofSeconds(30));
+    }
+
+    @Test
+    void aLongQueueOfSynchronousBranchesNeedsNoDeepStack() {
+        Lease outer = outer();
+        Lease first = now(enter(outer));
+        CompletableFuture<@Nullable Long> done = start(Flux.range(0, 20_000)
+                .flatMap(each -> locks.withLock(AGAIN, lease -> Mono.just(each)), Integer.MAX_VALUE)
+                .count()
+                .contextWrite(outer::putInto));
+
+        now(start(first.release()));
+
+        assertThat(now(done)).isEqualTo(20_000);
+    }
+}
