@@ -23,7 +23,7 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
         return locks.<T>withLock(
                         grant.request(),
                         lease -> advance(grant, lease)
-                                .then(Mono.<T>defer(() -> work.apply(lease)))
+                                .then(Mono.<T>defer(() -> work.apply(advanced(lease))))
                                 .contextWrite(context -> context.delete(guard.fence())))
                 .contextWrite(context -> context.put(guard.fence(), guard))
                 .onErrorResume(e -> grant.failed(e, again -> one(again, work), Mono::error));
@@ -34,7 +34,7 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
         return locks.<T>withLockMany(
                         grant.request(),
                         lease -> advance(grant, lease)
-                                .thenMany(Flux.defer(() -> Flux.<T>from(work.apply(lease))))
+                                .thenMany(Flux.defer(() -> Flux.<T>from(work.apply(advanced(lease)))))
                                 .contextWrite(context -> context.delete(guard.fence())))
                 .contextWrite(context -> context.put(guard.fence(), guard))
                 .onErrorResume(e -> grant.failed(e, again -> many(again, work), Flux::error));
@@ -44,7 +44,13 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
         return lease.hasAdvanced(guard.fence())
                 ? Mono.empty()
                 : guard.advance(lease.name(), lease.token())
-                        .onErrorMap(grant::advanceFailed)
+                        // a re-entry cannot get another token
+                        .onErrorMap(lease.isReentry() ? Function.identity() : grant::advanceFailed)
                         .then(lease.failIfLost());
+    }
+
+    private Lease advanced(Lease lease) {
+        lease.noteAdvanced(guard.fence());
+        return lease;
     }
 }

@@ -50,4 +50,21 @@ public final class StaleTokenException extends FencingException {
     public long highest() {
         return highest;
     }
+
+    private StaleTokenException(StaleTokenException refusal, String advice) {
+        super(refusal.getMessage() + "; " + advice, refusal.getCause());
+        this.resource = refusal.resource;
+        this.presented = refusal.presented;
+        this.highest = refusal.highest;
+    }
+
+    /**
+     * Explains a refusal further, for a guard that knows what its caller should do.
+     *
+     * @param advice the text to add to the message
+     * @return a copy with that text, or this exception if its message ends with the text already
+     */
+    public StaleTokenException withAdvice(String advice) {
+        return String.valueOf(getMessage()).endsWith(advice) ? this : new StaleTokenException(this, advice);
+    }
 }

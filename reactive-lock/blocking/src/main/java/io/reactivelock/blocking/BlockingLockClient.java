@@ -7,6 +7,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.PoolKeys;
 import io.reactivelock.blocking.internal.Wait;
 import io.reactivelock.fencing.FencingGuard;
 import java.time.Duration;
@@ -141,7 +142,9 @@ public final class BlockingLockClient {
      */
     @CheckReturnValue
     public BlockingLockClient fencedOnlyBy(FencingGuard value) {
-        return new BlockingLockClient(locks, fences, guard, value.fence()::equals, interruptsOnLoss, isInterruptible);
+        Object key = value.fence();
+        return new BlockingLockClient(
+                locks, fences, guard, pool -> PoolKeys.means(key, pool), interruptsOnLoss, isInterruptible);
     }
 
     /**
@@ -240,7 +243,8 @@ public final class BlockingLockClient {
      *
      * @param request the lock name and its options
      * @return the lock, which the caller must close
-     * @throws IllegalStateException if this thread holds the lock already, because it would wait for itself
+     * @throws IllegalStateException if this thread holds the lock already, and the request is not {@linkplain
+     *     LockRequest#reentrant() re-entrant}, because it would wait for itself
      */
     @CheckReturnValue
     public HeldLock acquire(LockRequest request) {
@@ -251,7 +255,8 @@ public final class BlockingLockClient {
      * Tries once to acquire a lock, without waiting for its holder.
      *
      * @param request the lock name and its options
-     * @return the lock, which the caller must close, or empty if it is held, also by this thread
+     * @return the lock, which the caller must close, or empty if it is held; a lock of this thread counts as held
+     *     unless the request is re-entrant
      */
     @CheckReturnValue
     public Optional<HeldLock> tryAcquire(LockRequest request) {
@@ -263,7 +268,8 @@ public final class BlockingLockClient {
      *
      * @param request the lock name and its options
      * @param wait the longest wait for the holder; zero or less for a single try
-     * @return the lock, which the caller must close, or empty if the store has reported it as held after that time
+     * @return the lock, which the caller must close, or empty if the store has reported it as held after that time.
+     *     A thread does not wait for a lock that it holds itself
      */
     @CheckReturnValue
     public Optional<HeldLock> tryAcquire(LockRequest request, Duration wait) {

@@ -12,6 +12,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.shared.internal.OwnLockException;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
 import reactor.util.retry.Retry;
 
 /** One thread's wait for a lease, and the advance of its fence. */
@@ -55,9 +57,13 @@ final class LeaseSearch {
             try {
                 if (lease.isPresent() && !lease.get().hasAdvanced(guard.fence())) {
                     advance(guard, lease.get(), request.waitTime());
+                    lease.get().noteAdvanced(guard.fence());
                 }
                 return lease;
             } catch (StaleTokenException stale) {
+                if (lease.filter(Lease::isReentry).isPresent()) {
+                    throw stale; // a re-entry cannot get another token
+                }
                 grant = grant.failed(grant.advanceFailed(stale), next -> next, last -> {
                     throw stale;
                 });
@@ -96,7 +102,11 @@ final class LeaseSearch {
 
     /** Waits for the request's wait time. The thread's leases let the client reject a wait for one of them. */
     Optional<Lease> inQueue(LockRequest request) throws InterruptedException {
-        return receive(locks.acquire(request).contextWrite(ThreadLeases.context()), null);
+        return receive(
+                locks.acquire(request)
+                        .contextWrite(ThreadLeases.context())
+                        .onErrorMap(OwnLockException.class, own -> new OwnLockException(request.name(), "thread")),
+                null);
     }
 
     /**
@@ -106,9 +116,21 @@ final class LeaseSearch {
      * the store can tell a held lock from its own failure.
      */
     Optional<Lease> untilDeadline(LockRequest request) throws InterruptedException {
+        // A lease that another thread has lent to this one can end during the wait.
+        Context own = request.isReentrant() ? ThreadLeases.context() : ThreadLeases.ownContext();
+        try {
+            return untilDeadline(request, own);
+        } catch (OwnLockException waitsForItself) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<Lease> untilDeadline(LockRequest request, Context own) throws InterruptedException {
         while (true) {
             try {
-                Optional<Lease> tried = receive(locks.tryAcquire(request), null);
+                Optional<Lease> tried = receive(
+                        request.isReentrant() ? locks.tryAcquire(request).contextWrite(own) : locks.tryAcquire(request),
+                        null);
                 if (tried.isPresent() || wait.isOver()) {
                     return tried;
                 }
@@ -119,7 +141,7 @@ final class LeaseSearch {
             }
             Duration remaining = wait.remaining();
             Optional<Lease> lease = receive(
-                    locks.acquire(request.waitTime(LONGEST_WAIT_TIME)),
+                    locks.acquire(request.waitTime(LONGEST_WAIT_TIME)).contextWrite(own),
                     remaining.compareTo(LONGEST_ROUND) < 0 ? remaining : LONGEST_ROUND);
             if (lease.isPresent()) {
                 return lease;

@@ -135,9 +135,10 @@ abstract class ConnectionHandle {
                 return switch (method.getName()) {
                     case "equals" -> self == first;
                     case "hashCode" -> System.identityHashCode(self);
-                    case "toString", "isWrapperFor", "isClosed" -> call.run();
+                    case "toString", "isClosed" -> call.run();
+                    case "isWrapperFor" -> isOwnClass(first) || Boolean.TRUE.equals(call.run());
                     case "getConnection" -> proxy;
-                    case "unwrap" -> first instanceof Class<?> type && type.isInstance(self) ? self : expose(call);
+                    case "unwrap" -> unwrap(self, first, call);
                     default -> call(self, method, arguments == null ? NO_ARGUMENTS : arguments, call);
                 };
             } catch (FencingException e) {
@@ -146,6 +147,17 @@ abstract class ConnectionHandle {
                 }
                 throw JdbcCalls.asSql(e);
             }
+        }
+
+        private boolean isOwnClass(@Nullable Object type) {
+            return type == ConnectionHandle.this.getClass();
+        }
+
+        private @Nullable Object unwrap(Object self, @Nullable Object wanted, Call<?> call) throws SQLException {
+            if (isOwnClass(wanted)) {
+                return ConnectionHandle.this;
+            }
+            return wanted instanceof Class<?> type && type.isInstance(self) ? self : expose(call);
         }
 
         private @Nullable Object onTarget(Method method, @Nullable Object @Nullable [] arguments) throws SQLException {

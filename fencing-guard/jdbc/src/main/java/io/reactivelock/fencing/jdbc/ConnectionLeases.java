@@ -14,6 +14,7 @@ final class ConnectionLeases {
 
     private List<BoundLease> last;
     private Thread lastHolder = Thread.currentThread();
+    private volatile boolean isDismissed;
 
     ConnectionLeases(Object fence) {
         this.fence = fence;
@@ -22,7 +23,12 @@ final class ConnectionLeases {
 
     /** Returns the leases that the current thread holds itself. */
     List<BoundLease> ofThread() {
-        return ThreadLeases.fencedBy(fence);
+        return isDismissed ? List.of() : ThreadLeases.fencedBy(fence);
+    }
+
+    /** Leaves the leases to a fence above this connection. */
+    void dismiss() {
+        isDismissed = true;
     }
 
     List<BoundLease> current() {
@@ -31,7 +37,7 @@ final class ConnectionLeases {
             last = own;
             lastHolder = Thread.currentThread();
         }
-        return own.isEmpty() && Thread.currentThread() != lastHolder ? last : own;
+        return own.isEmpty() && !isDismissed && Thread.currentThread() != lastHolder ? last : own;
     }
 
     /** A request that goes on after its lock, on another thread, may still load its entities. */

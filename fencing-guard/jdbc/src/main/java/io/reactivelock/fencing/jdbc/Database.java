@@ -22,19 +22,24 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /** The protocol on one pool, and the leases whose fences it has advanced there. Thread-safe. */
 final class Database {
+    /** The tokens that have advanced through any pool, which may lead to the same database as this one. */
+    private static final Set<FencingToken> ANYWHERE =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
     private final Product product;
     private final JdbcPool pool;
     private final FencedLeases<JdbcSession> fenced = new FencedLeases<>();
     private final Watch watch;
     private final SqlGuard<JdbcSession> guard;
 
-    /** Weak, so that an entry ends with its lease, which holds the token. */
-    private final Set<FencingToken> advanced =
-            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+    /** The places in which each token has advanced. Weak, so that an entry ends with its lease, which holds the token. */
+    private final Map<FencingToken, Set<String>> advanced = Collections.synchronizedMap(new WeakHashMap<>());
 
     Database(Product product, JdbcPool pool) {
         this.product = product;
@@ -83,24 +88,40 @@ final class Database {
         return chain.on(session, notes);
     }
 
-    boolean hasAdvanced(String resource, FencingToken token) {
-        return resource.equals(token.lock()) && advanced.contains(token);
+    boolean hasAdvanced(String place, String resource, FencingToken token) {
+        return resource.equals(token.lock())
+                && advanced.getOrDefault(token, Set.of()).contains(place);
     }
 
-    SortedMap<String, FencingToken> toAdvance(List<BoundLease> leases) {
+    static boolean hasAdvancedAnywhere(FencingToken token) {
+        return ANYWHERE.contains(token);
+    }
+
+    SortedMap<String, FencingToken> toAdvance(String place, List<BoundLease> leases) {
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
         for (BoundLease bound : leases) {
             Lease lease = bound.lease();
-            if (!hasAdvanced(lease.name(), lease.token()) && !lease.hasAdvanced(pool.source())) {
+            boolean isOfWholePool = place.isEmpty() && lease.hasAdvanced(pool.source());
+            if (!isOfWholePool && !hasAdvanced(place, lease.name(), lease.token())) {
                 tokens.put(lease.name(), lease.token());
             }
         }
         return tokens;
     }
 
-    /** Records the outcome of an advance. The work has begun, so only the next acquire can act on a rejection. */
+    /** Records the outcome of an advance on a connection of the guard. */
     Mono<Void> advancing(Map<String, FencingToken> tokens, List<BoundLease> leases, Mono<Void> advance) {
-        return advance.doOnSuccess(done -> advanced.addAll(tokens.values()))
+        return advancing(pool::ownPlace, tokens, leases, advance);
+    }
+
+    /** Records the outcome of an advance. The work has begun, so only the next acquire can act on a rejection. */
+    Mono<Void> advancing(
+            Supplier<String> place, Map<String, FencingToken> tokens, List<BoundLease> leases, Mono<Void> advance) {
+        return advance.doOnSuccess(done -> tokens.values().forEach(token -> {
+                    advanced.computeIfAbsent(token, first -> new CopyOnWriteArraySet<>())
+                            .add(place.get());
+                    ANYWHERE.add(token);
+                }))
                 .doOnError(
                         StaleTokenException.class,
                         stale -> leases.stream()

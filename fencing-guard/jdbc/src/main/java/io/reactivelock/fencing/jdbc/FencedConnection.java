@@ -51,6 +51,7 @@ final class FencedConnection extends ConnectionHandle {
     private boolean hasOtherTransaction;
     private boolean isReadOnly;
     private boolean isEvicted;
+    private boolean isOnlyFence;
 
     FencedConnection(Connection real, LazyDatabase lazyDatabase) {
         super(real);
@@ -61,6 +62,18 @@ final class FencedConnection extends ConnectionHandle {
 
     boolean isOf(LazyDatabase other) {
         return lazyDatabase == other;
+    }
+
+    /**
+     * Turns off a fence below a connection that a guard is about to use. Spring fences each pool, and an application can
+     * put its own guard above one. Two fences would each take the other's statements for the application's.
+     */
+    static void dismissInside(Connection connection) throws SQLException {
+        if (connection.isWrapperFor(FencedConnection.class)) {
+            FencedConnection inner = connection.unwrap(FencedConnection.class);
+            inner.holders.dismiss();
+            dismissInside(inner.real);
+        }
     }
 
     private boolean isPostgres() throws SQLException {
@@ -140,7 +153,8 @@ final class FencedConnection extends ConnectionHandle {
     }
 
     private boolean isAdvanceDue(List<BoundLease> leases) throws SQLException {
-        return !lazyDatabase.of(real).toAdvance(leases).isEmpty();
+        Database database = lazyDatabase.of(real);
+        return !database.toAdvance(database.pool().place(real), leases).isEmpty();
     }
 
     @Override
@@ -167,7 +181,14 @@ final class FencedConnection extends ConnectionHandle {
         }
         Database database = lazyDatabase.known();
         List<BoundLease> leases = holders.ofThread();
-        if (database != null && !leases.isEmpty() && !real.isClosed()) {
+        if (leases.isEmpty() || real.isClosed()) {
+            return;
+        }
+        if (!isOnlyFence) {
+            dismissInside(real);
+            isOnlyFence = true;
+        }
+        if (database != null) {
             threadWait.watch(database.waits(real, notes, leases));
         }
     }
@@ -264,7 +285,7 @@ final class FencedConnection extends ConnectionHandle {
         boolean isAlone = open == null && real.getAutoCommit() && !hasBegunOnServer();
         if (open == null) {
             open = start(leases, statement, isAlone);
-        } else if (!open.leases.containsAll(leases)) {
+        } else if (!open.hasTokensOf(leases)) {
             throw FencedTransaction.begunEarlier(leases);
         }
         if (!isAlone) {
@@ -291,13 +312,18 @@ final class FencedConnection extends ConnectionHandle {
         ConnectionLeases.requireHeld(leases);
         boolean hasBegun = hasBegunOnServer();
         hasOtherTransaction &= hasBegun || !isPostgres();
-        if (hasOtherTransaction || (hasBegun && isAdvanceDue(leases))) {
+        // a fenced re-entry joins the transaction of an unfenced holder, who had the lock before it began
+        boolean joins = hasOtherTransaction
+                && !isAlone
+                && leases.stream().allMatch(bound -> bound.lease().isReentry());
+        if (!joins && (hasOtherTransaction || (hasBegun && isAdvanceDue(leases)))) {
             throw FencedTransaction.begunEarlier(leases);
         }
         FencedTransaction next = new FencedTransaction(lazyDatabase.of(real), real, leases, notes, threadWait);
         next.requireCheckable(statement, isAlone);
         transaction = next;
-        if (hasBegun) {
+        if (hasBegun || joins) {
+            hasOtherTransaction = false;
             next.adopt();
         } else if (isAlone) {
             next.beforeAlone(statement);

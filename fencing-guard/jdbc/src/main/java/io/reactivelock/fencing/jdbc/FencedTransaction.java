@@ -32,7 +32,7 @@ import reactor.util.Loggers;
 final class FencedTransaction {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
 
-    final List<BoundLease> leases;
+    private final List<BoundLease> leases;
 
     private final Database database;
     private final Connection real;
@@ -76,7 +76,17 @@ final class FencedTransaction {
 
     static FencingGuardException ended(BoundLease lease) {
         lease.disturbed();
-        return refusal(List.of(lease), "the lease has ended, so nothing more is sent or committed");
+        return refusal(
+                List.of(lease),
+                "the lease has ended, so nothing more is sent or committed; " + ApplicationTransaction.BOOKKEEPING);
+    }
+
+    /** Tells whether this transaction is checked against the tokens of some leases, which a re-entry shares. */
+    boolean hasTokensOf(List<BoundLease> others) {
+        return others.stream()
+                .allMatch(other -> leases.stream()
+                        .anyMatch(
+                                own -> own.lease().token().equals(other.lease().token())));
     }
 
     boolean isOnPostgres() {
@@ -132,12 +142,13 @@ final class FencedTransaction {
     private void start(Function<SortedMap<String, FencingToken>, Mono<Void>> step) throws SQLException {
         orRollBack(() -> {
             boolean switches = isOnPostgres() && !real.getAutoCommit();
-            SortedMap<String, FencingToken> due = database.toAdvance(leases);
+            String address = database.pool().place(real);
+            boolean mayAsk = switches || real.getAutoCommit();
             if (switches) {
                 real.setAutoCommit(true);
             }
             try {
-                await(database.advancing(due, leases, protocol.locate().then(Mono.defer(() -> step.apply(due)))));
+                await(protocol.locate().then(Mono.defer(() -> advancing(address + protocol.place(), mayAsk, step))));
             } finally {
                 if (switches && !real.isClosed()) {
                     real.setAutoCommit(false);
@@ -146,9 +157,21 @@ final class FencedTransaction {
         });
     }
 
+    /**
+     * @param mayAsk whether a question begins no transaction. Otherwise a second pool of one database repeats the advance,
+     *     which changes nothing
+     */
+    private Mono<Void> advancing(
+            String place, boolean mayAsk, Function<SortedMap<String, FencingToken>, Mono<Void>> step) {
+        SortedMap<String, FencingToken> due = database.toAdvance(place, leases);
+        boolean asks = mayAsk && due.values().stream().anyMatch(Database::hasAdvancedAnywhere);
+        return database.advancing(
+                () -> place, due, leases, asks ? protocol.lacking(due).flatMap(step) : step.apply(due));
+    }
+
     /** Takes over a transaction that an object of the driver has begun. Only another connection can advance then. */
     void adopt() throws SQLException {
-        SortedMap<String, FencingToken> due = database.toAdvance(leases);
+        SortedMap<String, FencingToken> due = database.toAdvance(database.pool().place(real), leases);
         Mono<Void> advance = due.isEmpty() ? Mono.empty() : database.guard().advance(due);
         orRollBack(() -> await(database.advancing(due, leases, advance).then(Mono.defer(protocol::locate))));
     }

@@ -5,6 +5,7 @@ import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.blocking.internal.WrappedBorrow;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
@@ -116,6 +117,7 @@ public final class JdbcFencingGuard implements FencingGuard {
      * @return the fenced connection, or the same one if this guard has fenced it already
      */
     public Connection fenced(Connection connection) {
+        WrappedBorrow.serve(fence());
         return ConnectionHandle.behind(connection) instanceof FencedConnection own && own.isOf(lazyDatabase)
                 ? connection
                 : new FencedConnection(connection, lazyDatabase).proxy();
@@ -190,6 +192,26 @@ public final class JdbcFencingGuard implements FencingGuard {
                 .map(Result::value);
     }
 
+    /**
+     * Checks a token in a transaction that other code has begun and will end. {@link #advance} must have created the
+     * fence. The fence stays locked until that end, and the transaction may write the resource's rows of enforced tables.
+     *
+     * @param connection a connection with an open transaction, which no lease fences
+     * @param resource the resource to write
+     * @param token the holder's fencing token
+     * @throws SQLException if the connection is unusable; a {@link FencingException} is thrown as it is
+     */
+    public void check(Connection connection, String resource, FencingToken token) throws SQLException {
+        BlockingCalls.requireBlockingThread("check()");
+        Database database = lazyDatabase.of(connection);
+        JdbcSession session = JdbcSession.ofCaller(database.pool(), connection);
+        try {
+            JdbcCalls.await(database.guard().check(session, resource, token));
+        } finally {
+            session.retire();
+        }
+    }
+
     private record Result<T extends @Nullable Object>(T value) {}
 
     private <T extends @Nullable Object> Optional<Result<T>> write(
@@ -200,7 +222,7 @@ public final class JdbcFencingGuard implements FencingGuard {
         Sinks.One<Connection> lent = Sinks.one();
         Sinks.Empty<Void> done = Sinks.empty();
         Mono<Void> outcome = lazyDatabase
-                .call(database -> (database.hasAdvanced(resource, token)
+                .call(database -> (database.hasAdvanced(database.pool().ownPlace(), resource, token)
                                 ? Mono.empty()
                                 : advance(database, resource, token, leases))
                         .then(database.guard().write(resource, token, operation, session -> {

@@ -11,10 +11,10 @@ import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.OutsidePool;
+import io.reactivelock.sql.internal.PlainSources;
 import java.io.EOFException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -35,22 +35,16 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     /** MariaDB's driver reports a closed connection with this number. */
     private static final int CLOSED = 1220;
 
-    /** The packages of the further pools and the drivers whose connections all lead to one address. */
-    private static final List<String> PLAIN = List.of(
-            "io.agroal.",
-            "com.alibaba.druid.pool.DruidDataSource",
-            "com.mchange.",
-            "org.postgresql.",
-            "org.mariadb.",
-            "com.mysql.");
-
     private final DataSource source;
     private final boolean isMySql;
+    private final boolean mayRoute;
     private final FencingGuardOptions options;
     private final Executor borrowers;
 
     /** Null until a question has looked for it, because a wrapper may block or fail while it is unwrapped. */
     private volatile @Nullable OutsidePool outside;
+
+    private volatile String ownPlace = "";
 
     /**
      * @param borrowers the threads that wait for a connection
@@ -58,6 +52,7 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options, Executor borrowers) {
         this.source = source;
         this.isMySql = isMySql;
+        this.mayRoute = !PlainSources.includes(source);
         this.options = options;
         this.borrowers = borrowers;
     }
@@ -113,9 +108,17 @@ final class JdbcPool implements SqlPool<JdbcSession> {
 
     @Override
     public boolean mayRoute() {
-        OutsidePool found = outside;
-        return (found == null || !found.is(source))
-                && PLAIN.stream().noneMatch(source.getClass().getName()::startsWith);
+        return mayRoute;
+    }
+
+    /** Returns a name for the database behind a connection, which differs only between the targets of a router. */
+    String place(Connection connection) throws SQLException {
+        return mayRoute ? String.valueOf(connection.getMetaData().getURL()) : "";
+    }
+
+    /** Returns the {@link #place} of the guard's own last call. */
+    String ownPlace() {
+        return ownPlace;
     }
 
     @Override
@@ -127,6 +130,8 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return JdbcCalls.on(threads, () -> {
             Connection connection = connect.run();
             try {
+                FencedConnection.dismissInside(connection);
+                ownPlace = place(connection);
                 return JdbcSession.borrowed(this, connection);
             } catch (SQLException | RuntimeException e) {
                 try (connection) {

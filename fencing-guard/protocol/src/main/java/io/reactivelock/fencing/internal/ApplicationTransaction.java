@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -41,6 +43,10 @@ public final class ApplicationTransaction<C> {
 
     /** A client notices the end of its session only when it sends. After this silence, a commit asks first. */
     private static final long TRUSTED_MILLIS = 500;
+
+    /** The remedy for a statement that comes after the end of its lease. */
+    public static final String BOOKKEEPING = "to record a failure or a cancellation, write inside HeldLock.unfenced on"
+            + " JDBC, or with contextWrite(R2dbcFencingGuard::unchecked) on R2DBC";
 
     private final FencedLeases.Chain<C> chain;
     private final CallRunner<C> runner;
@@ -128,6 +134,26 @@ public final class ApplicationTransaction<C> {
     private void found(String schema) {
         notes.foundSchema(schema);
         link.qualifyWith(schema);
+    }
+
+    /**
+     * Emits the tokens that the fences of this database lack. A lease that has advanced through another pool may have
+     * reached the same database, and only the fence can tell. The session must be in auto-commit.
+     */
+    public Mono<SortedMap<String, FencingToken>> lacking(SortedMap<String, FencingToken> tokens) {
+        SortedMap<String, FencingToken> lacking = new TreeMap<>();
+        return own(Flux.fromIterable(tokens.entrySet())
+                        .concatMap(one -> link.row(entries.highestToken(one.getKey()))
+                                .filter(reply -> !Successors.isOwn(one.getValue(), reply.text()))
+                                .doOnNext(other -> lacking.put(one.getKey(), one.getValue())))
+                        .onErrorMap(e -> runner.dialect().own(what, Stage.OPEN, e))
+                        .then())
+                .thenReturn(lacking);
+    }
+
+    /** Returns a name for the fences that this session uses, if the sessions of its pool use different ones. */
+    public String place() {
+        return runner.fenced().schemas().isAmbiguous() ? String.valueOf(notes.schema()) : "";
     }
 
     /** Advances fences on this connection, for an application that must not borrow a second one. */
@@ -381,10 +407,15 @@ public final class ApplicationTransaction<C> {
                 .onErrorComplete(runner.dialect()::isLost);
     }
 
+    private StaleTokenException advised(StaleTokenException stale) {
+        return chain.hasEnded() ? stale.withAdvice("the lease has ended; " + BOOKKEEPING) : stale;
+    }
+
     /** Gives the guard's statements the leases of the borrower, and reports each error once to the observer. */
     private Mono<Void> own(Mono<Void> step) {
         return step.onErrorResume(
                         error -> error != gate.failure(), error -> chain.guard().observed(Mono.error(error)))
+                .onErrorMap(StaleTokenException.class, this::advised)
                 .onErrorStop()
                 .contextWrite(ofSubscriber -> chain.context());
     }

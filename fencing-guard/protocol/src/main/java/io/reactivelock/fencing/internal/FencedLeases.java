@@ -2,11 +2,13 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
@@ -23,6 +25,10 @@ import reactor.util.context.ContextView;
  * @param <C> the driver's type of a connection
  */
 public final class FencedLeases<C> {
+
+    /** The options of the first guard that has fenced a lease, in any database. That lease is fenced in all others too. */
+    private static final Map<FencingToken, FencingGuardOptions> ANYWHERE =
+            Collections.synchronizedMap(new WeakHashMap<>());
 
     /** Weak, so that an entry ends with its lease, which holds the token. */
     private final Map<FencingToken, SqlGuard<C>> advanced = Collections.synchronizedMap(new WeakHashMap<>());
@@ -47,7 +53,37 @@ public final class FencedLeases<C> {
     void advanced(SqlGuard<C> guard, String resource, FencingToken token) {
         if (isUsed && resource.equals(token.lock())) {
             advanced.putIfAbsent(token, guard);
+            ANYWHERE.putIfAbsent(token, guard.runner().options());
         }
+    }
+
+    /** Returns the tokens of a Context that a guard has fenced in any database. */
+    public static SortedMap<String, FencingToken> anywhere(ContextView context) {
+        if (!context.hasKey(Lease.class) || Lender.isExempt(context)) {
+            return Collections.emptySortedMap();
+        }
+        SortedMap<String, FencingToken> tokens = new TreeMap<>();
+        context.forEach((key, value) -> {
+            if (value instanceof Lease lease && ANYWHERE.containsKey(lease.token())) {
+                tokens.put(Objects.requireNonNull(lease.token().lock()), lease.token());
+            }
+        });
+        return tokens;
+    }
+
+    /** Returns the options of the guard that has fenced one of the tokens of {@link #anywhere}. */
+    public static FencingGuardOptions optionsOf(FencingToken token) {
+        return Objects.requireNonNull(ANYWHERE.get(token));
+    }
+
+    /** Tells whether the sessions of the pool use different fences, so that a token can be in only some of them. */
+    public boolean hasSeveralSchemas() {
+        return schemas.isAmbiguous();
+    }
+
+    /** Tells whether this database has a token. */
+    public boolean has(FencingToken token) {
+        return advanced.containsKey(token);
     }
 
     /** Returns the fenced leases of a Context, or null if it has none. */

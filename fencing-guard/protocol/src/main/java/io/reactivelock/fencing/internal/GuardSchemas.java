@@ -21,12 +21,16 @@ public final class GuardSchemas {
     private final Set<Object> sessions = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private volatile @Nullable String schema;
-    private boolean isAmbiguous;
+    private volatile boolean isAmbiguous;
 
     /** Returns the quoted schema of the pool, or null if no session has seen one, or if there are several. */
     @Nullable
     String ofPool() {
         return schema;
+    }
+
+    boolean isAmbiguous() {
+        return isAmbiguous;
     }
 
     /** Returns the quoted schema for a session, or null if that session must be asked. */

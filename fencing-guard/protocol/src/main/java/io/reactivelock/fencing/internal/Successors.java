@@ -27,6 +27,14 @@ record Successors(SortedMap<String, FencingToken> tokens) {
                 .then();
     }
 
+    /** Tells whether the reply about a fence shows this very token. */
+    static boolean isOwn(FencingToken own, String reply) {
+        return OperatorCalls.token(reply)
+                .filter(highest ->
+                        highest.value() == own.value() && highest.holder().equals(own.holder()))
+                .isPresent();
+    }
+
     private static void requireHighest(String resource, FencingToken own, String reply) {
         FencingToken highest = OperatorCalls.token(reply).orElse(null);
         if (highest == null || highest.value() < own.value()) {

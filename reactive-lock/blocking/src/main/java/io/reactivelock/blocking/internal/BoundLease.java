@@ -23,7 +23,7 @@ public final class BoundLease {
     private final Predicate<Object> isFencedBy;
     private final boolean interrupts;
     private final LongConsumer onRejectedAdvance;
-    private final ThreadLeases owner;
+    final ThreadLeases owner;
     private final Disposable.Swap watch = Disposables.swap();
 
     private volatile boolean hasLossSignal;

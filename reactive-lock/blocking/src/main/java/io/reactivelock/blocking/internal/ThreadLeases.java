@@ -76,6 +76,15 @@ public final class ThreadLeases {
         return context(all());
     }
 
+    /** Returns a Reactor Context with the leases that the current thread has bound itself, and did not get with a task. */
+    public static Context ownContext() {
+        ThreadLeases own = CURRENT.get();
+        return own == null
+                ? Context.empty()
+                : context(
+                        own.list().stream().filter(lease -> lease.owner == own).toList());
+    }
+
     public static Context context(List<BoundLease> leases) {
         Context context = Context.empty();
         for (BoundLease bound : leases) {

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
+import io.reactivelock.fencing.FencingGuardException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -24,14 +25,17 @@ final class Abandonment {
     private final AtomicBoolean wasUsed = new AtomicBoolean(true);
 
     /** Subscribes to the close once the leases have ended, and the connection has not been used for a while. */
-    void watch(BooleanSupplier isBusy, BooleanSupplier haveLeasesEnded, Mono<Void> close) {
+    void watch(String lock, BooleanSupplier isBusy, BooleanSupplier haveLeasesEnded, Mono<Void> close) {
         timer.update(Flux.interval(UNUSED)
                 .onBackpressureDrop()
                 .filter(tick -> isUnused(isBusy.getAsBoolean()) && haveLeasesEnded.getAsBoolean())
                 .next()
                 .subscribe(abandoned -> {
-                    LOG.warn("Closing a connection that was borrowed under a lock, and is unused after the end of its"
-                            + " lease");
+                    LOG.info(
+                            "Returning a connection to its pool, because it is unused since the end of lock '{}'. Spring"
+                                    + " loses a connection when a call is cancelled while its transaction begins. Nothing"
+                                    + " was committed, and no action is needed",
+                            FencingGuardException.excerpt(lock));
                     close.subscribe();
                 }));
     }

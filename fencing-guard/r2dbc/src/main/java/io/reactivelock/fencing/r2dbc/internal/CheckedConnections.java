@@ -3,18 +3,24 @@ package io.reactivelock.fencing.r2dbc.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Wrapped;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.PooledConnections;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.WeakHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
@@ -25,14 +31,19 @@ public final class CheckedConnections {
     /** By the driver's factory, so that pools and proxies around one database share their leases. */
     private static final Map<ConnectionFactory, WeakReference<FencedLeases<Connection>>> LEASES = new WeakHashMap<>();
 
+    private final ConnectionFactory factory;
     private final FencedLeases<Connection> leases;
     private final Function<ContextView, @Nullable Object> scope;
+
+    /** Serves the leases that the guard of another pool has fenced. */
+    private volatile @Nullable SqlGuard<Connection> follower;
 
     /**
      * @param scope returns the context of a framework's transaction, if the borrower has one. Such a framework can lose
      *     a connection, so the guard closes one that stays unused after the end of its lease
      */
     public CheckedConnections(ConnectionFactory factory, Function<ContextView, @Nullable Object> scope) {
+        this.factory = factory;
         this.leases = leasesOf(factory);
         this.scope = scope;
         leases.use();
@@ -62,6 +73,60 @@ public final class CheckedConnections {
                                     : LeasedHandle.of(
                                             new LeasedConnection(connection, chain, scope.apply(context) != null)));
         });
+    }
+
+    /** Returns the tokens of a Context that a guard has fenced in any database. */
+    public static SortedMap<String, FencingToken> fencedTokens(ContextView context) {
+        return FencedLeases.anywhere(context);
+    }
+
+    /** Tells whether the factory is a driver's, or wraps one, so that all its connections lead to one database. */
+    public static boolean isOneDatabase(ConnectionFactory factory) {
+        return R2dbcPool.hasDriver(factory);
+    }
+
+    /** Tells whether {@link #create} suffices for some tokens, because each connection leads to their fences. */
+    public boolean hasAdvanced(SortedMap<String, FencingToken> tokens) {
+        return tokens.values().stream().allMatch(leases::has) && isOneDatabase(factory) && !leases.hasSeveralSchemas();
+    }
+
+    /** Limits the wait for a connection that {@link #follow} is to get, and keeps the factories below from checking it. */
+    public Mono<Connection> borrow(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
+        return Mono.deferContextual(context -> chain(tokens, context).limit(Mono.<Connection>from(request)))
+                .contextWrite(Lender::exempt);
+    }
+
+    /**
+     * Fences a connection that was just borrowed, under leases that may have advanced only in other databases. An
+     * error closes the connection.
+     */
+    public Mono<Connection> follow(Connection borrowed, SortedMap<String, FencingToken> tokens) {
+        return Mono.deferContextual(context -> {
+            FencedLeases.Chain<Connection> chain = chain(tokens, context);
+            LeasedConnection leased = new LeasedConnection(borrowed, chain, scope.apply(context) != null);
+            return leased.follow(tokens)
+                    .onErrorResume(e -> leased.close().then(Mono.error(e)))
+                    .then(Mono.fromSupplier(() -> {
+                        tokens.forEach(chain.guard()::fenced);
+                        return LeasedHandle.of(leased);
+                    }));
+        });
+    }
+
+    private FencedLeases.Chain<Connection> chain(SortedMap<String, FencingToken> tokens, ContextView context) {
+        SqlGuard<Connection> guard = follower;
+        if (guard == null) {
+            FencingGuardOptions options = FencedLeases.optionsOf(Objects.requireNonNull(tokens.get(tokens.firstKey())));
+            guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), Leases.IN_CONTEXT);
+            follower = guard;
+        }
+        return new FencedLeases.Chain<>(guard, tokens, Context.of(context).delete(Lender.class));
+    }
+
+    /** Tells whether the commits of a connection are checked against a token. */
+    public static boolean checks(Connection connection, FencingToken token) {
+        LeasedConnection leased = leased(connection);
+        return leased != null && leased.has(token);
     }
 
     /** Runs the application's own check on a connection, and lets a leased one note it. */

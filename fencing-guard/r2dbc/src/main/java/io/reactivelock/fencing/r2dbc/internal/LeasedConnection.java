@@ -5,6 +5,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
 import io.r2dbc.spi.ValidationDepth;
+import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.Beginning;
 import io.reactivelock.fencing.internal.FencedLeases;
@@ -18,6 +19,7 @@ import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -79,8 +81,21 @@ final class LeasedConnection {
         this.chain = chain;
         this.current = chain.on(real, notes);
         if (mayBeAbandoned) {
-            abandonment.watch(() -> isWatching || !gate().isIdle(), chain::hasEnded, closing);
+            abandonment.watch(
+                    chain.tokens().firstKey(), () -> isWatching || !gate().isIdle(), chain::hasEnded, closing);
         }
+    }
+
+    /** Advances the fences that this database lacks, before the borrower gets the connection. */
+    Mono<Void> follow(SortedMap<String, FencingToken> tokens) {
+        return turns.run(() -> usable().then(Mono.defer(() -> current.lacking(tokens)))
+                .flatMap(current::advance)
+                .onErrorResume(
+                        e -> current.rollBack(Mono.empty()).onErrorComplete().then(Mono.error(e))));
+    }
+
+    boolean has(FencingToken token) {
+        return chain.tokens().containsValue(token);
     }
 
     Connection real() {

@@ -78,6 +78,10 @@ public final class R2dbcPool implements SqlPool<Connection> {
 
     @Override
     public boolean bypassesPool() {
+        return hasDriver(factory);
+    }
+
+    static boolean hasDriver(ConnectionFactory factory) {
         String below = PooledConnections.bare(factory).getClass().getName();
         return DRIVERS.stream().anyMatch(below::startsWith);
     }

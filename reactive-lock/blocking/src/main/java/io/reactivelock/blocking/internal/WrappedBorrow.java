@@ -1,0 +1,43 @@
+package io.reactivelock.blocking.internal;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request of a thread to a wrapper or a router of pools. It tells whether a fence below has dealt with the
+ * connection, which the connection itself cannot always show.
+ */
+public final class WrappedBorrow implements AutoCloseable {
+    private static final ThreadLocal<@Nullable WrappedBorrow> CURRENT = new ThreadLocal<>();
+
+    private final @Nullable WrappedBorrow outer = CURRENT.get();
+    private final Object wrapper;
+    private boolean isServed;
+
+    private WrappedBorrow(Object wrapper) {
+        this.wrapper = wrapper;
+    }
+
+    public static WrappedBorrow begin(Object wrapper) {
+        WrappedBorrow borrow = new WrappedBorrow(wrapper);
+        CURRENT.set(borrow);
+        return borrow;
+    }
+
+    /** Notes that the fence of a pool lends a connection on this thread, so that the wrapper's leases are its own. */
+    public static void serve(Object pool) {
+        WrappedBorrow borrow = CURRENT.get();
+        if (borrow != null) {
+            borrow.isServed = true;
+            PoolKeys.addWrapper(pool, borrow.wrapper);
+        }
+    }
+
+    public boolean isServed() {
+        return isServed;
+    }
+
+    @Override
+    public void close() {
+        CURRENT.set(outer);
+    }
+}

@@ -1,0 +1,95 @@
+package io.reactivelock.blocking;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+
+/** A thread that asks for a lock that it holds. (A11, A15 to A17) */
+class BlockingReentryTest {
+    private static final LockRequest PLAIN = LockRequest.of("item").waitTime(Duration.ofMinutes(2));
+    private static final LockRequest AGAIN = PLAIN.reentrant();
+
+    private final BlockingLockClient locks = BlockingLockClient.create(LockClient.create(InMemoryLockBackend.create()));
+
+    @Test
+    void aPlainRequestFailsOrSkipsAtOnce() {
+        locks.runWithLock(PLAIN, outer -> {
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> locks.runWithLock(PLAIN, inner -> {}))
+                    .withMessageContaining("held by this thread");
+            assertThat(locks.tryAcquire(PLAIN, Duration.ofDays(1))).isEmpty();
+            assertThat(locks.tryWithLock(AGAIN, Lease::token)).contains(outer.token());
+        });
+    }
+
+    @Test
+    void parallelBranchesStoreEachSale() {
+        ExecutorService threads = Executors.newFixedThreadPool(8);
+        AtomicInteger sold = new AtomicInteger();
+        Runnable sale = () -> locks.runWithLock(AGAIN, inner -> {
+            int read = sold.get();
+            Mono.delay(Duration.ofMillis(1)).block();
+            sold.set(read + 1);
+        });
+
+        try {
+            locks.runWithLock(
+                    PLAIN,
+                    outer -> CompletableFuture.allOf(Stream.generate(
+                                            () -> CompletableFuture.runAsync(sale, HeldLock.propagating(threads)))
+                                    .limit(100)
+                                    .toArray(CompletableFuture<?>[]::new))
+                            .join());
+        } finally {
+            threads.shutdown();
+        }
+
+        assertThat(sold).hasValue(100);
+    }
+
+    @Test
+    void eachGuardAdvancesOnce() {
+        List<String> advances = new CopyOnWriteArrayList<>();
+        BlockingLockClient first = locks.guard(new Noting("first", advances));
+        BlockingLockClient second = locks.guard(new Noting("second", advances));
+
+        first.runWithLock(
+                AGAIN, outer -> Stream.of(first, second, second).forEach(each -> each.runWithLock(AGAIN, inner -> {})));
+
+        assertThat(advances).containsExactly("first", "second");
+    }
+
+    private record Noting(String name, List<String> advances) implements FencingGuard {
+        @Override
+        public Mono<Void> advance(String resource, FencingToken token) {
+            return Mono.fromRunnable(() -> advances.add(name));
+        }
+
+        @Override
+        public Object fence() {
+            return name;
+        }
+
+        @Override
+        public FencingGuardOptions options() {
+            return FencingGuardOptions.defaults();
+        }
+    }
+}
