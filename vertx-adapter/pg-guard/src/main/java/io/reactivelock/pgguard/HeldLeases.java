@@ -20,8 +20,15 @@ final class HeldLeases implements Leases {
     /** Registers the lease while the work runs. */
     <T> Future<T> during(VertxLease lease, Function<? super VertxLease, ? extends Future<T>> work) {
         Holder holder = lease.token().holder();
-        held.put(holder, Leases.weakly(lease, VertxLease::remaining));
-        return Future.<T>future(begun -> work.apply(lease).onComplete(begun)).onComplete(done -> held.remove(holder));
+        Supplier<Duration> own = Leases.weakly(lease, VertxLease::remaining);
+        held.putIfAbsent(holder, own); // a re-entry leaves the entry of its outer lease
+        return Future.<T>future(begun -> work.apply(lease).onComplete(begun))
+                .onComplete(done -> held.remove(holder, own));
+    }
+
+    /** Tells whether the guard's work runs under a lease with this token, which has then advanced. (A17) */
+    boolean has(VertxLease lease) {
+        return held.containsKey(lease.token().holder());
     }
 
     @Override

@@ -384,12 +384,15 @@ public final class VertxFencingGuard {
         return grant(
                 locks,
                 GrantRetry.first(request, options),
-                (retry, lease) -> leases.during(
-                        lease,
-                        held -> advance(held.name(), held.token())
-                                .recover(error -> Future.failedFuture(retry.advanceFailed(error)))
-                                // if the lease has ended, withLock reports the loss
-                                .<T>compose(done -> held.isValid() ? work.apply(held) : Future.succeededFuture())));
+                (retry, lease) -> leases.has(lease)
+                        ? Future.<T>future(begun -> work.apply(lease).onComplete(begun))
+                        : leases.during(
+                                lease,
+                                held -> advance(held.name(), held.token())
+                                        .recover(error -> Future.failedFuture(retry.advanceFailed(error)))
+                                        // if the lease has ended, withLock reports the loss
+                                        .<T>compose(
+                                                done -> held.isValid() ? work.apply(held) : Future.succeededFuture())));
     }
 
     /**

@@ -3,13 +3,17 @@ package io.reactivelock.pgguard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
+import io.reactivelock.vertx.VertxLease;
+import io.reactivelock.vertx.VertxLockClient;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -28,6 +32,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -79,6 +85,39 @@ class VertxFencingGuardTest {
     void close() {
         proxy.close();
         await(vertx.close());
+    }
+
+    @Test
+    void parallelBranchesThatReenterStoreEachSale() { // A16, A17
+        VertxLockClient locks = VertxLockClient.create(vertx, InMemoryLockBackend.create());
+        LockRequest request = LockRequest.of(Database.resource()).waitTime(Database.PATIENCE);
+        database.execute("CREATE TABLE sales AS SELECT '" + request.name() + "'::text AS lock, 0 AS sold");
+        await(guard.enforce("sales", "lock"));
+        Function<VertxLease, Future<Object>> sale = inner -> only.query("SELECT sold FROM sales")
+                .execute()
+                .compose(rows -> guard.write(
+                        inner.name(),
+                        inner.token(),
+                        connection -> connection
+                                .query("UPDATE sales SET sold = "
+                                        + (rows.iterator().next().getInteger(0) + 1))
+                                .execute()
+                                .mapEmpty()));
+
+        await(guard.withLock(
+                locks,
+                request,
+                outer -> Future.all(Stream.generate(() -> guard.withLock(locks.within(outer), request, sale))
+                                .limit(100)
+                                .toList())
+                        // The pool's only connection is taken, so a second advance could not end.
+                        .compose(sold -> guard.write(
+                                outer.name(),
+                                outer.token(),
+                                connection -> guard.withLock(
+                                        locks.within(outer), request, inner -> Future.succeededFuture())))));
+
+        assertThat(database.number("SELECT sold FROM sales")).isEqualTo(100);
     }
 
     @Test

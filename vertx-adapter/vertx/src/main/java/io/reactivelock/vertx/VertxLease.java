@@ -103,6 +103,10 @@ public final class VertxLease {
         return result.future();
     }
 
+    Lease ofEngine() {
+        return lease;
+    }
+
     private boolean isLost() {
         return lost.future().succeeded() && lost.future().result() != null;
     }

@@ -47,9 +47,10 @@ public final class VertxLockClient {
     private final VertxInternal vertx;
     private final LockClient locks;
     /** The close hooks of everything that ends with this client. */
-    final CloseFuture ends = new CloseFuture();
+    final CloseFuture ends;
 
-    private VertxLockClient(Vertx vertx, LockClient locks) {
+    private VertxLockClient(Vertx vertx, LockClient locks, CloseFuture ends) {
+        this.ends = ends;
         this.vertx = (VertxInternal) Objects.requireNonNull(vertx, "vertx");
         this.locks = Objects.requireNonNull(locks, "locks");
     }
@@ -90,7 +91,7 @@ public final class VertxLockClient {
      */
     public static VertxLockClient create(Vertx vertx, LockClient locks) {
         VertxVersion.require();
-        VertxLockClient client = new VertxLockClient(vertx, locks);
+        VertxLockClient client = new VertxLockClient(vertx, locks, new CloseFuture());
         ContextInternal creator = client.vertx.getContext();
         CloseFuture owner = creator == null ? client.vertx.closeFuture() : creator.closeFuture();
         if (!owner.add(client.ends)) {
@@ -104,6 +105,22 @@ public final class VertxLockClient {
             // A promise here would make the JVM load a class of Vert.x 5 before the check of the version.
             end.close((result, failure) -> {});
         }
+    }
+
+    /**
+     * Returns a view of this client for the work under a lease. Its requests for that lease's lock {@linkplain
+     * LockRequest#reentrant() re-enter} it, and parallel ones take turns. Other requests are unchanged. Vert.x has no context
+     * that belongs to one call, so the work passes this view, or the innermost lease, to the code that it calls.
+     *
+     * @param lease a lease of this client
+     * @return a view that ends with this client
+     */
+    public VertxLockClient within(VertxLease lease) {
+        return new VertxLockClient(
+                vertx,
+                new ReenteringClient(
+                        locks, Objects.requireNonNull(lease, "lease").ofEngine()),
+                ends);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.mutiny;
 
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -183,7 +184,7 @@ public final class MutinyFencingGuard {
         return grant(
                 locks,
                 GrantRetry.first(request, options),
-                (retry, lease) -> advance(lease.name(), lease.token())
+                (retry, lease) -> advanceOnce(lease)
                         .onFailure()
                         .transform(retry::advanceFailed)
                         // if the lease has ended, withLock reports the loss
@@ -294,6 +295,17 @@ public final class MutinyFencingGuard {
 
     private static <R> Function<io.vertx.sqlclient.SqlConnection, R> wrapped(Function<? super SqlConnection, R> work) {
         return MutinyFencingGuard.<SqlConnection, R>decorated(work).compose(SqlConnection::newInstance);
+    }
+
+    /** A re-entry skips the advance, which could wait for its holder's own transaction. (A17) */
+    private Uni<Void> advanceOnce(MutinyLease held) {
+        return onCaller(Mono.deferContextual(context -> {
+            Optional<Lease> lease = Lease.current(context, held.name());
+            return lease.filter(own -> own.isReentry() && own.hasAdvanced(pool)).isPresent()
+                    ? Mono.empty()
+                    : guard.advance(held.name(), held.token())
+                            .doOnSuccess(done -> lease.ifPresent(own -> own.noteAdvanced(pool)));
+        }));
     }
 
     private static <T> Uni<T> onCaller(Mono<T> call) {

@@ -89,6 +89,28 @@ abstract class MutinyGuardContract {
         assertThat(sold()).isEqualTo(20);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void parallelBranchesThatReenterStoreEachSale(Client client) { // A16
+        Uni<Object> sale =
+                shop.guard.withLock(locks, request.reentrant(), lease -> write(client, lease, Supplier::get));
+
+        whileEnforced(() -> await(
+                locked(outer -> Uni.join().all(Collections.nCopies(100, sale)).andFailFast())));
+
+        assertThat(sold()).isEqualTo(100);
+    }
+
+    @Test
+    void aReentryInsideAWriteDoesNotWaitForIt() { // A17
+        await(locked(outer -> shop.guard.write(
+                outer.name(),
+                outer.token(),
+                connection -> shop.guard.withLock(locks, request.reentrant(), inner -> sell(connection)))));
+
+        assertThat(sold()).isOne();
+    }
+
     @Test
     void lockAndWriteLosesNoUpdateAfterALostCounter() { // D4
         await(locked(lease -> shop.guard.advance(lease.name(), later(lease))));
