@@ -33,8 +33,12 @@ import org.springframework.core.annotation.AliasFor;
  * Spring's {@code ReactiveAdapterRegistry}, or is a suspending function. A future or a stream fails at startup, as does
  * an unparsable name, an invalid duration or an unknown profile.
  *
- * <p>Any other method blocks, and runs on the caller's thread as in {@code BlockingLockClient.withLock}. It reuses a
- * lock that its thread holds already. Before it waits, it detaches the entities of an open-in-view request.
+ * <p>Any other method blocks, and runs on the caller's thread as in {@code BlockingLockClient.withLock}. Before it
+ * waits, it clears the sessions of JPA and MyBatis that its thread has open. The next commit still stores a change to an
+ * entity that was loaded before, or fails if that would overwrite another.
+ *
+ * <p>Each method {@linkplain LockRequest#reentrant() re-enters} a lock that its chain or thread holds already, also
+ * inside the outer method's transaction. Parallel branches take turns, and a transaction keeps its turn until it ends.
  *
  * <p>The bean's proxy acquires the lock, so a call from within the same object takes no lock, as with all Spring
  * advice. Methods that Spring would call without the proxy fail at startup: private, static and final methods,
@@ -43,7 +47,8 @@ import org.springframework.core.annotation.AliasFor;
  *
  * <p>The lock is acquired outside {@code @Transactional}, so that the next holder reads committed data. If a
  * transaction is already active, the call fails with {@code IllegalTransactionStateException}, because the lock would
- * be released before the commit.
+ * be released before the commit. That does not apply to a method with {@code REQUIRES_NEW} or {@code NOT_SUPPORTED},
+ * and to a blocking method after a commit or in the transaction of a test.
  *
  * <p>On a type, the annotation applies to every public method that has no {@code @Locked} of its own. As a
  * meta-annotation, it supports attribute overrides with {@link AliasFor}.

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.FactoryBean;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -33,12 +33,12 @@ final class Boot3HealthAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean(name = {"reactiveLockHealthIndicator", "reactiveLockHealthContributor"})
-    static FactoryBean<?> reactiveLockHealthContributor(ConfigurableBeanFactory beans) {
+    static FactoryBean<?> reactiveLockHealthContributor(ConfigurableListableBeanFactory beans) {
         return new Indicator(beans);
     }
 
     /** Looks its beans up late, because Spring creates a factory as soon as it needs the type. */
-    private record Indicator(ConfigurableBeanFactory beans) implements FactoryBean<Object> {
+    private record Indicator(ConfigurableListableBeanFactory beans) implements FactoryBean<Object> {
         @Override
         public Class<?> getObjectType() {
             return ClassUtils.resolveClassName(INDICATOR, beans.getBeanClassLoader());
@@ -49,7 +49,8 @@ final class Boot3HealthAutoConfiguration {
             LockHealth health = new LockHealth(
                     beans.getBean(LockClient.class),
                     beans.getBeanProvider(LockBackend.class).getIfUnique(),
-                    beans.getBean(LockActivity.class));
+                    beans.getBean(LockActivity.class),
+                    beans);
             return Proxy.newProxyInstance(
                     beans.getBeanClassLoader(), new Class<?>[] {getObjectType()}, (proxy, method, arguments) -> {
                         if (method.isDefault()) {

@@ -2,16 +2,19 @@ package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.LockUse;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import reactor.core.publisher.Mono;
 
 /** The health check, which pings the backend. It takes no lock, because a held lock says nothing about health. */
-record LockHealth(LockClient locks, @Nullable LockBackend backend, LockActivity activity) {
+record LockHealth(
+        LockClient locks, @Nullable LockBackend backend, LockActivity activity, ConfigurableListableBeanFactory beans) {
     /** Short, because the caller of the health endpoint waits for the ping. */
     private static final Duration LIMIT = Duration.ofSeconds(1);
 
@@ -19,7 +22,10 @@ record LockHealth(LockClient locks, @Nullable LockBackend backend, LockActivity 
      * @param report converts the ping's failure, if any, and the details
      */
     <T> Mono<T> check(BiFunction<@Nullable Throwable, Map<String, Object>, T> report) {
-        return locks.ping(LIMIT).materialize().map(end -> report.apply(end.getThrowable(), details()));
+        // The store of an application that takes no lock does not matter to its health.
+        Mono<Void> ping = Mono.defer(
+                () -> activity.groups().isEmpty() && !LockUse.ofLocks(beans) ? Mono.empty() : locks.ping(LIMIT));
+        return ping.materialize().map(end -> report.apply(end.getThrowable(), details()));
     }
 
     private Map<String, Object> details() {

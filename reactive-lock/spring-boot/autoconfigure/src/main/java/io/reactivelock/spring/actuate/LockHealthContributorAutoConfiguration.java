@@ -3,6 +3,7 @@ package io.reactivelock.spring.actuate;
 import io.reactivelock.LockClient;
 import io.reactivelock.spi.LockBackend;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -27,8 +28,11 @@ final class LockHealthContributorAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(name = {"reactiveLockHealthIndicator", "reactiveLockHealthContributor"})
     ReactiveHealthContributor reactiveLockHealthContributor(
-            LockClient locks, ObjectProvider<LockBackend> backend, LockActivity activity) {
-        return new LockHealthIndicator(new LockHealth(locks, backend.getIfUnique(), activity));
+            LockClient locks,
+            ObjectProvider<LockBackend> backend,
+            LockActivity activity,
+            ConfigurableListableBeanFactory beans) {
+        return new LockHealthIndicator(new LockHealth(locks, backend.getIfUnique(), activity, beans));
     }
 
     private static final class LockHealthIndicator extends AbstractReactiveHealthIndicator {

@@ -4,6 +4,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.spring.actuate.LockActivity.GroupSummary;
 import io.reactivelock.spring.actuate.LockActivity.HeldLease;
 import io.reactivelock.spring.actuate.LockActivity.WaitedFor;
+import io.reactivelock.spring.internal.PoolReport;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -37,6 +38,7 @@ final class LocksEndpoint {
 
     private final LockActivity activity;
     private final LockClient locks;
+    private final PoolReport pools;
     private final Sanitizer sanitizer;
     private final boolean sanitizes;
     private final Show showValues;
@@ -44,10 +46,12 @@ final class LocksEndpoint {
     LocksEndpoint(
             LockActivity activity,
             LockClient locks,
+            PoolReport pools,
             Iterable<SanitizingFunction> sanitizingFunctions,
             Show showValues) {
         this.activity = activity;
         this.locks = locks;
+        this.pools = pools;
         this.sanitizer = new Sanitizer(sanitizingFunctions);
         this.sanitizes = sanitizingFunctions.iterator().hasNext();
         this.showValues = showValues;
@@ -55,7 +59,11 @@ final class LocksEndpoint {
 
     /** All leases, waiters and group statistics. */
     record LocksDescriptor(
-            List<LeaseDescriptor> locks, List<WaitingDescriptor> waiting, List<GroupSummary> groups, int maxWaiters)
+            List<LeaseDescriptor> locks,
+            List<WaitingDescriptor> waiting,
+            List<GroupSummary> groups,
+            int maxWaiters,
+            List<PoolReport.Line> pools)
             implements OperationResponseBody {}
 
     /** The leases and waiters of one lock name. */
@@ -86,7 +94,8 @@ final class LocksEndpoint {
                         .map(lock -> new WaitingDescriptor(masked(lock.name(), shown), lock.count()))
                         .toList(),
                 activity.groups(),
-                locks.options().maxWaiters());
+                locks.options().maxWaiters(),
+                pools.lines());
     }
 
     /** {@return the lock, or null if its name is masked, or this process neither holds nor waits for it} */

@@ -1,6 +1,8 @@
 package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.spring.internal.PoolReport;
+import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
@@ -29,10 +31,15 @@ final class LocksEndpointAutoConfiguration {
     LocksEndpoint locksEndpoint(
             LockActivity activity,
             LockClient locks,
+            ObjectProvider<PoolReport> pools,
             ObjectProvider<SanitizingFunction> sanitizingFunctions,
             LocksEndpointProperties properties) {
         return new LocksEndpoint(
-                activity, locks, sanitizingFunctions.orderedStream().toList(), properties.showValues());
+                activity,
+                locks,
+                pools.getIfAvailable(() -> List::of),
+                sanitizingFunctions.orderedStream().toList(),
+                properties.showValues());
     }
 
     @Bean

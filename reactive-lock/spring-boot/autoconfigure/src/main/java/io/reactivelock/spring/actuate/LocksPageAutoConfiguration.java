@@ -39,8 +39,12 @@ final class LocksPageAutoConfiguration {
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(LockBackend.class)
     @ConditionalOnBooleanProperty(name = "management.endpoint.locks.report-client", matchIfMissing = true)
-    LockReporter lockReporter(LockBackend backend, Environment environment) {
-        return LockReporter.create(backend, ClientInfo.ofThisProcess(applicationName(environment)));
+    @Nullable
+    LockReporter lockReporter(ObjectProvider<LockBackend> store, Environment environment) {
+        LockBackend backend = store.getIfAvailable(); // missing on a database that holds no locks
+        return backend == null
+                ? null
+                : LockReporter.create(backend, ClientInfo.ofThisProcess(applicationName(environment)));
     }
 
     /** Revocation needs a property of its own, because an application may have unrestricted access to all endpoints. */

@@ -23,14 +23,13 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
     static final String GUARD = "fencingGuard";
 
     private final ConfigurableListableBeanFactory beans;
-    private final FencingGuardOptions options;
     private final @Nullable R2dbcFencingGuard probe;
     private volatile boolean hasStarted;
     private volatile boolean hasNoSchema;
 
     GuardIfUsed(ConfigurableListableBeanFactory beans, Guards guards, FencingGuardProperties properties) {
         this.beans = beans;
-        this.options = properties.options();
+        FencingGuardOptions options = properties.options();
         // No observers: they would count a missing schema as a failure.
         this.probe = guards.areAvailable() ? guards.create(options) : null;
     }
@@ -38,10 +37,6 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
     @Override
     public void onApplicationEvent(ApplicationReadyEvent event) {
         hasStarted = true;
-    }
-
-    FencingGuardOptions options() {
-        return options;
     }
 
     /** {@return the guard, or empty if the application does not use it} */

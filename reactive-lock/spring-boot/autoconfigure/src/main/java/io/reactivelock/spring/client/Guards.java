@@ -14,6 +14,10 @@ import org.springframework.util.ClassUtils;
 record Guards(ConnectionFactory pool, @Nullable ClassLoader loader) {
     static final String MYSQL_GUARD = "io.reactivelock.fencing.mysql.MySqlFencingGuard";
 
+    Guards {
+        pool = OwnFactories.forGuard(pool);
+    }
+
     boolean areAvailable() {
         return SqlDatabase.POSTGRESQL.isBehind(pool)
                 || (SqlDatabase.MYSQL.isBehind(pool) && ClassUtils.isPresent(MYSQL_GUARD, loader));

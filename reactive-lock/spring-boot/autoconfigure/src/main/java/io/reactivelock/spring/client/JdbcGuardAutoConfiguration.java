@@ -4,6 +4,9 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.client.StartUp.SchemaCheck;
+import io.reactivelock.spring.internal.FencedPools;
+import io.reactivelock.spring.internal.LockUse;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -25,8 +28,8 @@ import org.springframework.context.annotation.Role;
 import reactor.core.publisher.Mono;
 
 /**
- * Auto-configuration that fences the application's {@code DataSource}, if {@code fencing-guard-jdbc} is on the class
- * path. That artifact states the intent, so a missing schema fails the start.
+ * Auto-configuration that fences the application's pools, if {@code fencing-guard-jdbc} is on the class path. That
+ * artifact states the intent, so a missing schema fails the start of an application that uses locks.
  */
 @AutoConfiguration(
         after = FencingGuardAutoConfiguration.class,
@@ -39,24 +42,25 @@ import reactor.core.publisher.Mono;
 @ConditionalOnBooleanProperty(name = "reactive-lock.fencing.enabled", matchIfMissing = true)
 @ConditionalOnBean(DataSource.class)
 @EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
-@Import(StartUp.DatabaseInitializationOrder.class)
+@Import({StartUp.DatabaseInitializationOrder.class, FencedPools.class})
 @ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 final class JdbcGuardAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static FencedDataSources fencedDataSources(ConfigurableListableBeanFactory beans) {
+    static FencedDataSources fencedDataSources(ConfigurableListableBeanFactory beans, FencedPools pools) {
         return new FencedDataSources(
-                beans, () -> beans.getBean(FencingGuardProperties.class).options());
+                beans, pools, () -> beans.getBean(FencingGuardProperties.class).options());
     }
 
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
     @DependsOnDatabaseInitialization
     GuardOfPool fencedPool(FencedDataSources sources, FencingGuardProperties properties, ReactiveLockProperties all) {
-        GuardOfPool pool = sources.create();
+        GuardOfPool pool = sources.main();
         pool.identify();
         // The general setting is ignored if the database has no guard.
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())
+                && pool.hasDefaultRoute()
                 && (pool.guard() != null || properties.initializeSchema() != null)) {
             pool.requireGuard().createSchema();
         }
@@ -66,8 +70,8 @@ final class JdbcGuardAutoConfiguration {
     /** Supplies the guard to {@code @Locked} methods, which look this bean up by name. */
     @Bean(name = "fencingGuardIfUsed", autowireCandidate = false)
     @ConditionalOnMissingBean(value = FencingGuard.class, name = "fencingGuardIfUsed")
-    Mono<FencingGuard> jdbcGuardIfUsed(GuardOfPool pool) {
-        return Mono.fromSupplier(pool::guard);
+    Mono<FencingGuard> jdbcGuardIfUsed(GuardOfPool pool, FencedPools pools) {
+        return Mono.<FencingGuard>fromSupplier(pool::guard).filter(guard -> !pools.isInMemory() || pools.hasFenced());
     }
 
     /** Stays beside the application's own guards, which are injected instead. */
@@ -87,8 +91,7 @@ final class JdbcGuardAutoConfiguration {
             FencingGuardProperties properties,
             ObjectProvider<FencingGuardObserver> observers) {
         return () -> {
-            properties
-                    .enforce()
+            (pool.hasDefaultRoute() ? properties.enforce() : Map.<String, String>of())
                     .forEach((table, resource) -> StartUp.await(properties.enforcing(
                             table, Mono.fromRunnable(() -> pool.requireGuard().enforce(table, resource)))));
             sources.observers.resolve(observers);
@@ -96,11 +99,12 @@ final class JdbcGuardAutoConfiguration {
     }
 
     @Bean
-    SchemaCheck<GuardOfPool> jdbcGuardSchemaCheck(ConfigurableListableBeanFactory beans) {
+    SchemaCheck<GuardOfPool> jdbcGuardSchemaCheck(ConfigurableListableBeanFactory beans, FencedPools pools) {
         return new SchemaCheck<>(
                 beans,
                 GuardOfPool.class,
                 pool -> SqlSchema.requireForGuard(Mono.justOrEmpty(pool.guard())
+                        .filter(guard -> pool.hasDefaultRoute() && !pools.isInMemory() && LockUse.ofFence(beans))
                         .doOnNext(JdbcFencingGuard::verifySchema)
                         .then()));
     }

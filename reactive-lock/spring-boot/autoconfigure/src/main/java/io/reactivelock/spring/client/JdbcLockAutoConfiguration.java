@@ -4,6 +4,8 @@ import io.reactivelock.LockClient;
 import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.spi.LockBackend;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -15,6 +17,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.context.annotation.Lazy;
 
 /**
  * Auto-configuration of locks on the application's {@code DataSource}, if {@code reactive-lock-jdbc} is on the class
@@ -42,25 +45,32 @@ import org.springframework.context.annotation.ImportRuntimeHints;
 public final class JdbcLockAutoConfiguration {
     JdbcLockAutoConfiguration() {}
 
+    @Bean
+    @Lazy(false)
+    MissingStore missingLockStore(ConfigurableListableBeanFactory beans) {
+        return new MissingStore(beans);
+    }
+
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
     @DependsOnDatabaseInitialization
-    JdbcLockBackend lockBackend(DataSource pool, JdbcLockProperties properties, ReactiveLockProperties all) {
-        JdbcLockBackend backend = properties.configured(create(pool));
+    @Nullable
+    JdbcLockBackend lockBackend(
+            DataSource pool, JdbcLockProperties properties, ReactiveLockProperties all, MissingStore missing) {
+        JdbcLockBackend created;
+        try {
+            created = JdbcLockBackend.create(pool);
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            missing.because(new StartupException(
+                    "Unsupported database for locks: " + e.getMessage() + ".",
+                    "Check spring.datasource.url, give a router a default target, or define a LockBackend bean. In tests"
+                            + " and development, set reactive-lock.store=memory."));
+            return null;
+        }
+        JdbcLockBackend backend = properties.configured(created);
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
             StartUp.await(SqlSchema.creatingForLocks(backend.createSchema()));
         }
         return backend;
-    }
-
-    private static JdbcLockBackend create(DataSource pool) {
-        try {
-            return JdbcLockBackend.create(pool);
-        } catch (IllegalArgumentException e) {
-            throw new StartupException(
-                    "Unsupported database for locks: " + e.getMessage() + ".",
-                    "Check spring.datasource.url, or define a LockBackend bean. In a test, @AutoConfigureReactiveLock"
-                            + " of reactive-lock-spring-boot-test provides in-memory locks.");
-        }
     }
 }

@@ -4,6 +4,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.spi.LockBackend;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -12,6 +13,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import reactor.core.publisher.Mono;
 
 /** Auto-configuration of {@link LockOperations} on the application's backend, with its only or primary guard. */
 @AutoConfiguration(after = {ReactiveLockAutoConfiguration.class, FencingGuardAutoConfiguration.class})
@@ -19,18 +21,28 @@ import org.springframework.context.annotation.Lazy;
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnSingleCandidate(LockBackend.class)
 final class LockOperationsAutoConfiguration {
-    /** Returns null for a backend without a directory. No condition can tell, because only the instance knows. */
+    private static final String IF_USED = "fencingGuardIfUsed";
+
+    /**
+     * Returns null for a backend without a directory, and for a database that holds no locks. No condition can tell, because
+     * only the instance knows. An auto-configured guard is not requested, because its database may have none.
+     */
     @Bean
     @Lazy
     @ConditionalOnMissingBean
     @Nullable
+    @SuppressWarnings("unchecked") // the type of that bean
     LockOperations lockOperations(
-            LockBackend backend, ObjectProvider<GuardIfUsed> configured, ObjectProvider<FencingGuard> own) {
-        if (backend.directory().isEmpty()) {
+            ObjectProvider<LockBackend> store, ObjectProvider<FencingGuard> own, BeanFactory beans) {
+        LockBackend backend = store.getIfAvailable();
+        if (backend == null || backend.directory().isEmpty()) {
             return null;
         }
-        GuardIfUsed used = configured.getIfAvailable();
-        FencingGuard guard = used == null ? own.getIfUnique() : new DeferredGuard(used.guard(), used.options());
+        FencingGuard guard = beans.containsBean(IF_USED)
+                ? new DeferredGuard(
+                        beans.getBean(IF_USED, Mono.class),
+                        beans.getBean(FencingGuardProperties.class).options())
+                : own.getIfUnique();
         LockOperations operations = LockOperations.create(backend);
         return guard == null ? operations : operations.guard(guard);
     }

@@ -13,11 +13,13 @@ import io.reactivelock.spring.LockClientCustomizer;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.client.StartUp.LockWarmUp;
 import io.reactivelock.spring.client.StartUp.SchemaCheck;
+import io.reactivelock.spring.internal.LockUse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -28,6 +30,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import reactor.core.publisher.Mono;
 
@@ -38,6 +41,7 @@ import reactor.core.publisher.Mono;
  */
 @AutoConfiguration(
         after = {
+            ChosenStoreAutoConfiguration.class,
             JdbcLockAutoConfiguration.class,
             MySqlLockAutoConfiguration.class,
             PostgresLockAutoConfiguration.class,
@@ -60,7 +64,8 @@ public final class ReactiveLockAutoConfiguration {
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(LockBackend.class)
     LockClient lockClient(
-            LockBackend backend,
+            ObjectProvider<LockBackend> backend,
+            ObjectProvider<MissingStore> missing,
             ReactiveLockProperties properties,
             ObjectProvider<LockObserver> observers,
             ObjectProvider<LockClientCustomizer> customizers) {
@@ -68,13 +73,25 @@ public final class ReactiveLockAutoConfiguration {
                 .client()
                 .options()
                 .observer(LockObserver.all(observers.orderedStream().toArray(LockObserver[]::new)));
+        LockBackend store = backend.getIfAvailable(() -> missing.getObject().backend());
         return customized(
-                LockClient.create(backend, options), customizers.orderedStream().toList());
+                LockClient.create(store, options), customizers.orderedStream().toList());
     }
 
     @Bean
     ShutdownOrder lockClientShutdownOrder(ConfigurableListableBeanFactory beans) {
         return new ShutdownOrder(beans);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ServerVariables lockServerVariables() {
+        return new ServerVariables();
+    }
+
+    @Bean
+    UnusedRedisHealth unusedRedisHealth(ConfigurableListableBeanFactory beans, Environment environment) {
+        return new UnusedRedisHealth(beans, environment);
     }
 
     private static LockClient customized(LockClient client, List<LockClientCustomizer> customizers) {
@@ -109,7 +126,7 @@ public final class ReactiveLockAutoConfiguration {
     static class LockSchemaCheck {
         @Bean
         SchemaCheck<PostgresLockBackend> lockSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return new SchemaCheck<>(beans, PostgresLockBackend.class, SqlSchema::requireForLocks);
+            return SchemaCheck.ofLocks(beans, PostgresLockBackend.class);
         }
     }
 
@@ -118,7 +135,7 @@ public final class ReactiveLockAutoConfiguration {
     static class MySqlLockSchemaCheck {
         @Bean
         SchemaCheck<MySqlLockBackend> mySqlLockSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return new SchemaCheck<>(beans, MySqlLockBackend.class, SqlSchema::requireForLocks);
+            return SchemaCheck.ofLocks(beans, MySqlLockBackend.class);
         }
     }
 
@@ -127,15 +144,15 @@ public final class ReactiveLockAutoConfiguration {
     static class JdbcLockSchemaCheck {
         @Bean
         SchemaCheck<JdbcLockBackend> jdbcLockSchemaCheck(ConfigurableListableBeanFactory beans) {
-            return new SchemaCheck<>(beans, JdbcLockBackend.class, SqlSchema::requireForLocks);
+            return SchemaCheck.ofLocks(beans, JdbcLockBackend.class);
         }
     }
 
     /** Also warms up a client that the application defines. Declared after the client, which its condition needs. */
     @Bean
     @ConditionalOnSingleCandidate(LockClient.class)
-    LockWarmUp lockWarmUp(LockClient client, ReactiveLockProperties properties) {
-        return new LockWarmUp(client, properties.warmUp(), properties.warmUpTimeout());
+    LockWarmUp lockWarmUp(LockClient client, ReactiveLockProperties properties, ConfigurableListableBeanFactory beans) {
+        return new LockWarmUp(client, () -> LockUse.ofLocks(beans), properties.warmUp(), properties.warmUpTimeout());
     }
 
     /**

@@ -11,6 +11,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Properties of the locks. {@code LockClientOptions}, {@code LockRequest} and {@code RedisLockBackend} validate their
  * ranges.
  *
+ * @param store Store of the locks, if it is not the Redis or the database of the application.
  * @param keyPrefix Prefix of all Redis keys and channels: 1 to 64 letters, digits and '. _ : -'. Services with the same
  *     prefix share lock names.
  * @param initializeSchema When to create the tables and routines of the locks and the guard.
@@ -24,6 +25,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @ConfigurationProperties("reactive-lock")
 record ReactiveLockProperties(
+        @Nullable Store store,
         @DefaultValue(DEFAULT_KEY_PREFIX) String keyPrefix,
         @DefaultValue("never") InitializeSchema initializeSchema,
         @DefaultValue("on") WarmUp warmUp,
@@ -39,11 +41,19 @@ record ReactiveLockProperties(
         keyPrefix = keyPrefix.isEmpty() ? DEFAULT_KEY_PREFIX : keyPrefix;
     }
 
+    /** The stores that only a property selects. */
+    enum Store {
+        /** Keeps the locks in this process, where they exclude no other. For tests and development. */
+        MEMORY,
+        /** Keeps each lock in a Lease of the cluster. Needs 'reactive-lock-kubernetes'. */
+        KUBERNETES
+    }
+
     /** Modes for connecting at startup. */
     enum WarmUp {
         /** Connects on the first acquire, within its wait time. */
         OFF,
-        /** Connects at startup, and logs a warning if the backend is unreachable. */
+        /** Connects at startup if the application uses locks, and logs a warning if the backend is unreachable. */
         ON,
         /** Connects at startup, and fails to start if the backend is unreachable. */
         REQUIRED

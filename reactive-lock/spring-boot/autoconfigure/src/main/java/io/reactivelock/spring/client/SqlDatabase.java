@@ -30,12 +30,12 @@ enum SqlDatabase {
         return this == MYSQL ? driver.equals("MySQL") || driver.equals("MariaDB") : driver.equals("PostgreSQL");
     }
 
-    /** Returns the pool if it connects to this database, and throws otherwise. */
+    /** Returns the factory for the locks if the pool connects to this database, and throws otherwise. */
     ConnectionFactory requireForLocks(ConnectionFactory pool) {
         if (!isBehind(pool)) {
             throw StartupException.otherDatabaseForLocks(
                     this, pool.getMetadata().getName());
         }
-        return pool;
+        return OwnFactories.forLocks(pool);
     }
 }

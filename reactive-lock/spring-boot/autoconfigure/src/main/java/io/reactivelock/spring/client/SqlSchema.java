@@ -91,9 +91,9 @@ enum SqlSchema {
                 .onErrorResume(failure -> !LOCKS.isMissing(failure), LOCKS::warn);
     }
 
-    /** Fails if the guard's schema is absent. */
+    /** Fails if the guard's schema is absent or outdated, so that a rolling deployment keeps its working instances. */
     static Mono<Void> requireForGuard(Mono<Void> verifySchema) {
-        return verifySchema.onErrorResume(failure -> !isGuardAbsent(failure), GUARD::warn);
+        return verifySchema.onErrorResume(failure -> !GUARD.isMissing(failure), GUARD::warn);
     }
 
     /** Emits whether the guard's schema exists, in any version. Fails if the database does not reply. */
@@ -139,7 +139,8 @@ enum SqlSchema {
         if (isMissing(failure)) {
             return new FailureAnalysis(
                     "The schema of " + owner + " is missing or outdated: " + failure.getMessage() + ".",
-                    "Set reactive-lock.initialize-schema=always, or " + byTheOwner + ".",
+                    "Set reactive-lock.initialize-schema=always, or " + byTheOwner + ". In tests and development,"
+                            + " reactive-lock.store=memory needs no schema.",
                     failure);
         }
         if (FORBIDDEN.contains(code(failure))) {
@@ -152,10 +153,19 @@ enum SqlSchema {
         return String.valueOf(failure.getMessage()).contains("createSchema")
                 ? new FailureAnalysis(
                         "The schema of " + owner + " could not be created: " + failure.getMessage() + ".",
-                        "Check that the server is running, and check the address, database, user and password in"
-                                + " spring.r2dbc.* or spring.datasource.*.",
+                        isRejectedByFilter(failure)
+                                ? "A filter of the pool, such as Druid's wall, has rejected the script. Set "
+                                        + property.formatted("jdbc") + "=never, and " + byTheOwner + ". The filter"
+                                        + " must also allow several statements in one text, and CALL."
+                                : "Check that the server is running, and check the address, database, user and password"
+                                        + " in spring.r2dbc.* or spring.datasource.*.",
                         failure)
                 : null;
+    }
+
+    private static boolean isRejectedByFilter(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(cause -> String.valueOf(cause.getMessage()).contains("sql injection violation"));
     }
 
     /** Returns MySQL's error number, because its SQLSTATEs are too coarse, or else the SQLSTATE. */

@@ -2,8 +2,11 @@ package io.reactivelock.spring.client;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.client.ReactiveLockProperties.WarmUp;
+import io.reactivelock.spring.internal.LockUse;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.ApplicationArguments;
@@ -41,10 +44,12 @@ final class StartUp {
         private static final Logger LOG = Loggers.getLogger(LockWarmUp.class);
 
         private final LockClient client;
+        private final BooleanSupplier isUsed;
         private final WarmUp warmUp;
         private final Duration timeout;
 
-        LockWarmUp(LockClient client, WarmUp warmUp, Duration timeout) {
+        LockWarmUp(LockClient client, BooleanSupplier isUsed, WarmUp warmUp, Duration timeout) {
+            this.isUsed = isUsed;
             this.client = client;
             this.warmUp = warmUp;
             this.timeout = timeout;
@@ -57,7 +62,7 @@ final class StartUp {
 
         @Override
         public void run(ApplicationArguments arguments) {
-            if (warmUp != WarmUp.OFF) {
+            if (warmUp == WarmUp.REQUIRED || (warmUp == WarmUp.ON && isUsed.getAsBoolean())) {
                 await(connected());
             }
         }
@@ -98,11 +103,18 @@ final class StartUp {
             this.check = check;
         }
 
+        /** An application that takes no lock needs no schema for locks. */
+        static <B extends LockBackend> SchemaCheck<B> ofLocks(ConfigurableListableBeanFactory beans, Class<B> type) {
+            return new SchemaCheck<>(
+                    beans, type, backend -> LockUse.ofLocks(beans) ? SqlSchema.requireForLocks(backend) : Mono.empty());
+        }
+
         @EventListener(ApplicationReadyEvent.class)
         void check() {
             for (String name : beans.getBeanNamesForType(type, false, false)) {
-                if (beans.containsSingleton(name)) {
-                    await(check.apply(beans.getBean(name, type)));
+                Object bean = beans.getSingleton(name);
+                if (type.isInstance(bean)) {
+                    await(check.apply(type.cast(bean)));
                 }
             }
         }

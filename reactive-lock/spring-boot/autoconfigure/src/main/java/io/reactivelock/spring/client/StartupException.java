@@ -8,7 +8,8 @@ final class StartupException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
     private static final String IN_A_TEST =
-            " In a test, do not use @AutoConfigureTestDatabase or an embedded database.";
+            " In a test, do not use @AutoConfigureTestDatabase or an embedded database; reactive-lock.store=memory"
+                    + " needs no database for the locks.";
     private static final String WITHOUT_GUARD = " To run without a guard, remove @Fenced, reactive-lock.fencing.enforce"
             + " and reactive-lock.fencing.initialize-schema; reactive-lock.fencing.enabled=false disables it.";
 

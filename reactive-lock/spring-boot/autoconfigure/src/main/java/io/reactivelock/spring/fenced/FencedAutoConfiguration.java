@@ -2,6 +2,7 @@ package io.reactivelock.spring.fenced;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.FencedPools;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -11,6 +12,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
 import org.springframework.data.r2dbc.repository.support.R2dbcRepositoryFactoryBean;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
@@ -34,6 +36,7 @@ import org.springframework.transaction.ReactiveTransactionManager;
         })
 @ConditionalOnClass({R2dbcFencingGuard.class, DatabaseClient.class, ReactiveTransactionManager.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@Import(FencedPools.class)
 public final class FencedAutoConfiguration {
     /** Called by Spring. */
     FencedAutoConfiguration() {}
@@ -46,8 +49,9 @@ public final class FencedAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static FencedConnectionFactories fencedConnectionFactories(ConfigurableListableBeanFactory beans) {
-        return new FencedConnectionFactories(beans);
+    static FencedConnectionFactories fencedConnectionFactories(
+            ConfigurableListableBeanFactory beans, FencedPools pools) {
+        return new FencedConnectionFactories(beans, pools);
     }
 
     /**

@@ -2,104 +2,121 @@ package io.reactivelock.spring.fenced;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
-import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
+import io.r2dbc.spi.Wrapped;
+import io.reactivelock.spring.internal.FactoryProxy;
+import io.reactivelock.spring.internal.FencedPools;
+import io.reactivelock.spring.internal.Pool;
+import io.reactivelock.spring.internal.PoolProxies;
+import io.reactivelock.spring.internal.PoolProxy;
+import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.Targets;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
-import org.springframework.aop.framework.AbstractAdvisingBeanPostProcessor;
-import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.r2dbc.connection.DelegatingConnectionFactory;
-import org.springframework.transaction.reactive.TransactionContext;
+import org.springframework.r2dbc.connection.TransactionAwareConnectionFactoryProxy;
+import org.springframework.r2dbc.connection.lookup.AbstractRoutingConnectionFactory;
+import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
- * Post-processor that makes each {@link ConnectionFactory} bean check the fenced leases of its borrowers. The proxy
- * keeps the bean's class, because applications and Boot's metrics use it as a pool. (E23)
+ * Post-processor that fences each physical {@link ConnectionFactory}, whether it is a bean or the target of one. Spring's
+ * wrappers and routers stay above the fence, so that whoever commits passes it.
  */
 @SuppressWarnings("serial") // like its superclass: a post-processor is never serialised
-final class FencedConnectionFactories extends AbstractAdvisingBeanPostProcessor {
-    private static final Logger LOG = Loggers.getLogger(FencedConnectionFactories.class);
+final class FencedConnectionFactories extends PoolProxies<ConnectionFactory> {
+    private final transient Map<ConnectionFactory, FactoryPool> known =
+            Collections.synchronizedMap(new IdentityHashMap<>());
 
-    private final transient ConfigurableListableBeanFactory beans;
-    private final transient Map<Object, CheckedConnections> checked = new ConcurrentHashMap<>();
-
-    FencedConnectionFactories(ConfigurableListableBeanFactory beans) {
-        this.beans = beans;
-        this.advisor = new StaticMethodMatcherPointcutAdvisor((MethodInterceptor) this::create) {
-            @Override
-            public boolean matches(Method method, Class<?> type) {
-                return method.getName().equals("create") && method.getParameterCount() == 0;
-            }
-        };
-        setProxyTargetClass(true);
-        setProxyClassLoader(beans.getBeanClassLoader());
+    FencedConnectionFactories(ConfigurableListableBeanFactory beans, FencedPools pools) {
+        super(beans, pools, ConnectionFactory.class, "create");
     }
 
-    /** Spring's delegating factories pass the request on to another bean. */
     @Override
-    protected boolean isEligible(Class<?> type) {
-        return ConnectionFactory.class.isAssignableFrom(type)
-                && !DelegatingConnectionFactory.class.isAssignableFrom(type);
+    protected boolean onlyDelegates(Class<?> type) {
+        return DelegatingConnectionFactory.class.isAssignableFrom(type);
     }
 
-    /** No proxy can extend a final class, so such a bean must be declared by an interface. */
     @Override
-    protected boolean isEligible(Object bean, String name) {
-        if (!isEligible(bean.getClass())) {
-            return false;
+    protected List<Class<?>> added() {
+        return List.of(PoolProxy.class, FactoryProxy.class);
+    }
+
+    @Override
+    protected ConnectionFactory fence(ConnectionFactory given, String name, Pool.Role role) {
+        ConnectionFactory factory = behind(given);
+        ConnectionFactory delegating = onlyDelegates(factory.getClass()) ? factory : sharingInside(factory);
+        if (delegating != null) {
+            new Targets<>(delegating, ConnectionFactory.class)
+                    .replace("targetConnectionFactory", target -> fence(target, name + "[target]", role));
+            return factory;
         }
-        Class<?> declared = beans.containsBeanDefinition(name)
-                ? beans.getMergedBeanDefinition(name).getResolvableType().toClass()
-                : Object.class;
-        if (Modifier.isFinal(declared.getModifiers())) {
-            LOG.warn(
-                    "Bean '{}' is declared with the final class {}, so writes through it are not fenced by default."
-                            + " Declare it as a ConnectionFactory",
-                    name,
-                    declared.getSimpleName());
-            return false;
+        FactoryPool pool = known.computeIfAbsent(factory, first -> register(first, name));
+        pool.takeRole(role);
+        if (factory instanceof AbstractRoutingConnectionFactory) {
+            pool.routes(() -> fenceTargets(factory, pool));
+            fenceTargets(factory, pool);
         }
-        return true;
+        return proxy(factory, call -> lend(pool, call));
     }
 
-    @Override
-    public Class<?> determineBeanType(Class<?> type, String name) {
-        return type.isInterface() || Modifier.isFinal(type.getModifiers()) ? type : super.determineBeanType(type, name);
+    /** Finds the wrapper that shares the connection of a transaction. A fence above it would not see the commit. */
+    private static @Nullable ConnectionFactory sharingInside(ConnectionFactory factory) {
+        if (factory instanceof TransactionAwareConnectionFactoryProxy) {
+            return factory;
+        }
+        return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
+                ? sharingInside(inner)
+                : null;
     }
 
-    @Override
-    protected ProxyFactory prepareProxyFactory(Object bean, String name) {
-        ProxyFactory proxy = super.prepareProxyFactory(bean, name);
-        proxy.setProxyTargetClass(!Modifier.isFinal(bean.getClass().getModifiers()));
-        connections(bean);
-        return proxy;
+    private FactoryPool register(ConnectionFactory factory, String name) {
+        FactoryPool pool = new FactoryPool(name, factory, pools);
+        pools.add(pool);
+        return pool;
     }
 
-    private @Nullable Object create(MethodInvocation call) throws Throwable {
+    private boolean fenceTargets(ConnectionFactory router, FactoryPool pool) {
+        Pool.Role role = pool.role() == Pool.Role.OTHER ? Pool.Role.OTHER : Pool.Role.TENANT;
+        Targets<ConnectionFactory> targets = new Targets<>(router, ConnectionFactory.class);
+        boolean hasChanged = targets.replaceAll(
+                "resolvedConnectionFactories", (key, target) -> fence(target, pool.name() + "[" + key + "]", role));
+        return targets.replace(
+                        "resolvedDefaultConnectionFactory", target -> fence(target, pool.name() + "[default]", role))
+                || hasChanged;
+    }
+
+    private static Object lend(FactoryPool pool, MethodInvocation call) throws Throwable {
         @SuppressWarnings("unchecked") // the contract of ConnectionFactory
         Publisher<? extends Connection> request =
                 (Publisher<? extends Connection>) Objects.requireNonNull(call.proceed());
-        Mono<Connection> connection =
-                connections(Objects.requireNonNull(call.getThis())).create(request);
+        Mono<Connection> connection = pool.lend(request);
         return call.getMethod().getReturnType() == Flux.class ? connection.flux() : connection;
     }
 
-    /** Spring can lose a connection that it has borrowed in the context of a transaction. */
-    private CheckedConnections connections(Object factory) {
-        return checked.computeIfAbsent(
-                factory,
-                first -> new CheckedConnections(
-                        (ConnectionFactory) factory, context -> context.getOrDefault(TransactionContext.class, null)));
+    @Override
+    public void findOthers() {
+        noteEarlyBeans();
+        beans.getBeansOfType(DatabaseClient.class, false, false).forEach((name, client) -> {
+            if (pools.isOn() && !isReached(client.getConnectionFactory())) {
+                pools.addUnreached(name, PoolState.HIDDEN);
+            }
+        });
+    }
+
+    /** A mock of a client has no factory. */
+    private boolean isReached(@Nullable ConnectionFactory factory) {
+        return factory == null
+                || isKnown(factory)
+                || (factory instanceof Wrapped<?> wrapper
+                        && wrapper.unwrap() instanceof ConnectionFactory inner
+                        && isReached(inner));
     }
 }

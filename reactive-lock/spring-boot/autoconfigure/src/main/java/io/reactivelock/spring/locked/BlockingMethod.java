@@ -1,5 +1,6 @@
 package io.reactivelock.spring.locked;
 
+import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.util.List;
 import java.util.Optional;
@@ -7,18 +8,41 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.expression.BeanResolver;
 
-/** A method that runs on the caller's thread, inside the innermost of its locks. */
-record BlockingMethod(BlockingResult result, List<MethodLock<BlockingScope>> locks, BeanResolver beans)
+/**
+ * A method that runs on the caller's thread, inside the innermost of its locks.
+ *
+ * @param transactions null if the application has no spring-tx
+ */
+record BlockingMethod(
+        BlockingResult result,
+        List<MethodLock<BlockingScope>> locks,
+        BeanResolver beans,
+        @Nullable ThreadTransactions transactions)
         implements LockedMethod {
     @Override
     public @Nullable Object invoke(ProxyMethodInvocation call) throws Throwable {
-        return result.orEmpty(run(call, new CallLocks<>(locks, call, beans), 0));
+        CallLocks<BlockingScope> wanted = new CallLocks<>(locks, call, beans);
+        return result.orEmpty(
+                transactions == null ? run(call, wanted, 0) : transactions.around(call, () -> run(call, wanted, 0)));
     }
 
     private Optional<Object> run(ProxyMethodInvocation call, CallLocks<BlockingScope> wanted, int held)
             throws Throwable {
-        return held < wanted.size()
-                ? wanted.scope(held).run(wanted.request(held), lease -> run(call, wanted, held + 1))
-                : result.proceed(call);
+        if (held < wanted.size()) {
+            return wanted.scope(held).run(wanted.request(held), lease -> run(call, wanted, held + 1));
+        }
+        if (transactions == null) {
+            return result.proceed(call);
+        }
+        ThreadTransactions.endAdmission();
+        try {
+            Optional<Object> value = result.proceed(call);
+            ThreadSessions.flushBeforeRelease();
+            return value;
+        } finally {
+            if (ThreadLeases.all().size() == wanted.size()) { // the outer code of a re-entry may still use them
+                ThreadSessions.returnConnections();
+            }
+        }
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.locked;
 
-import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.BlockingLockClient;
@@ -8,10 +7,10 @@ import io.reactivelock.blocking.BlockingLockClient.Work;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.FencedPools;
 import io.reactivelock.spring.locked.LockScope.GuardedScope;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -22,20 +21,21 @@ import reactor.core.publisher.Mono;
 /**
  * Strategy for running blocking work under one lock. Loaded only if {@code reactive-lock-blocking} is present.
  *
- * @param guard the name of the guard, empty for all, or null for work that is not fenced
+ * @param guard emits the guard of fenced work, if the application uses one
+ * @param isNamed whether the annotation names the guard, so that the pools of other databases ignore the lease
+ * @param pools null if the application has no fenced pools
  */
 record BlockingScope(
-        Supplier<BlockingLockClient> client,
+        BlockingLockClient locks,
         Locked.OnBusy onBusy,
-        @Nullable String guard) {
+        Mono<FencingGuard> guard,
+        boolean isNamed,
+        @Nullable FencedPools pools) {
     /** Name of the client that prepares the thread's transaction and entities for each lock. */
     static final String CLIENT = "reactiveLockBlockingClient";
 
-    /** The locks of the thread's annotations. Other leases of the same name may be permits, or serve several threads. */
-    private static final ThreadLocal<@Nullable Held> INNERMOST = new ThreadLocal<>();
-
-    private record Held(
-            Lease lease, @Nullable String guard, @Nullable Held outer) {}
+    private static final boolean HAS_JDBC = OptionalClasses.has("io.reactivelock.fencing.jdbc.JdbcFencingGuard")
+            && OptionalClasses.has("org.springframework.jdbc.datasource.ConnectionHolder");
 
     /**
      * @throws IllegalArgumentException if the annotation needs a guard that is missing or ambiguous
@@ -44,51 +44,39 @@ record BlockingScope(
         BlockingLockClient locks = beans.getBean(CLIENT, BlockingLockClient.class);
         Locked.OnBusy onBusy = annotation.getEnum("onBusy", Locked.OnBusy.class);
         if (annotation.getEnum("fenced", Locked.Fencing.class) == Locked.Fencing.FALSE) {
-            return new BlockingScope(locks::unfenced, onBusy, null);
+            return new BlockingScope(locks.unfenced(), onBusy, Mono.empty(), false, null);
         }
-        Mono<FencingGuard> guard = GuardedScope.guard(annotation, beans);
-        String name = annotation.getString("guard");
         return new BlockingScope(
-                () -> BlockingCalls.awaitUninterruptibly(guard)
-                        .map(used -> advancing(name.isEmpty() ? locks : locks.fencedOnlyBy(used), used))
-                        .orElse(locks),
+                locks,
                 onBusy,
-                name);
-    }
-
-    /** A guard on JDBC advances on the work's own connection. A second connection could starve the holder. */
-    private static BlockingLockClient advancing(BlockingLockClient locks, FencingGuard guard) {
-        return guard.fence() instanceof DataSource ? locks : locks.guard(guard);
+                GuardedScope.guard(annotation, beans),
+                !annotation.getString("guard").isEmpty(),
+                beans.getBeanProvider(FencedPools.class).getIfAvailable());
     }
 
     /** Returns empty for skipped work. */
     Optional<Object> run(LockRequest request, Work<Optional<Object>, Throwable> work) throws Throwable {
         BlockingCalls.requireBlockingThread("A blocking @Locked method");
-        Held outer = INNERMOST.get();
-        Held same = outer;
-        while (same != null && !same.lease().name().equals(request.name())) {
-            same = same.outer();
+        FencingGuard used = BlockingCalls.awaitUninterruptibly(guard).orElse(null);
+        if (used == null) {
+            return run(locks, request, work);
         }
-        if (same != null && (guard == null || guard.equals(same.guard()))) {
-            return work.run(same.lease());
+        if (HAS_JDBC && TestChecks.apply(used)) {
+            return run(locks.unfenced(), TestChecks.above(request, used), TestChecks.before(work, used));
         }
-        Work<Optional<Object>, Throwable> noted = lease -> {
-            INNERMOST.set(new Held(lease, guard, outer));
-            try {
-                return work.run(lease);
-            } finally {
-                INNERMOST.set(outer);
-            }
-        };
-        return same == null ? acquired(request, noted) : client.get().withLease(same.lease(), noted);
+        BlockingLockClient fenced = isNamed ? locks.fencedOnlyBy(used) : locks;
+        // A guard on JDBC advances on the work's own connection. A second connection could starve the holder.
+        boolean advancesLater =
+                used.fence() instanceof DataSource && (pools == null || pools.advancesAtFirstStatement());
+        return run(advancesLater ? fenced : fenced.guard(used), request, work);
     }
 
-    private Optional<Object> acquired(LockRequest request, Work<Optional<Object>, Throwable> work) throws Throwable {
-        BlockingLockClient locks = client.get();
+    private Optional<Object> run(BlockingLockClient client, LockRequest request, Work<Optional<Object>, Throwable> work)
+            throws Throwable {
         if (onBusy == Locked.OnBusy.WAIT) {
-            return locks.withLock(request, work);
+            return client.withLock(request, work);
         }
-        Optional<Optional<Object>> result = locks.tryWithLock(request, work);
+        Optional<Optional<Object>> result = client.tryWithLock(request, work);
         if (result.isEmpty() && onBusy == Locked.OnBusy.FAIL) {
             throw new LockTimeoutException(request.name(), Duration.ZERO, null);
         }

@@ -7,6 +7,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.LockProfiles;
+import io.reactivelock.spring.internal.LockUse;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Map;
@@ -33,7 +34,7 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** Participant in the elections of all {@link LeaderOnly} methods, from startup to shutdown. */
-final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
+final class LeaderTerms implements BeanPostProcessor, SmartLifecycle, LockUse.Methods {
     private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
 
     private final ConfigurableBeanFactory beans;
@@ -42,6 +43,16 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle {
 
     LeaderTerms(ConfigurableBeanFactory beans) {
         this.beans = beans;
+    }
+
+    @Override
+    public boolean hasAny() {
+        return !candidacies.isEmpty();
+    }
+
+    @Override
+    public boolean hasFenced() {
+        return hasAny();
     }
 
     /** One election, and this instance's latest term in it. */

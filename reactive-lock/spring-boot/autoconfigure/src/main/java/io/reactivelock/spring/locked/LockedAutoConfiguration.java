@@ -27,7 +27,6 @@ import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /**
  * Auto-configuration of {@link Locked}. It is not conditional on a {@link LockClient} bean, so that a missing client
@@ -96,10 +95,8 @@ public final class LockedAutoConfiguration {
         @Lazy
         @Fallback
         static BlockingLockClient blockingLockClient(LockClient locks) {
-            boolean hasTransactions = ClassUtils.isPresent(
-                    "org.springframework.transaction.support.TransactionSynchronizationManager",
-                    Blocking.class.getClassLoader());
-            return BlockingLockClient.create(hasTransactions ? ThreadPreparingLockClient.of(locks) : locks);
+            return BlockingLockClient.create(
+                    OptionalClasses.TRANSACTIONS ? ThreadPreparingLockClient.of(locks) : locks);
         }
     }
 
@@ -111,6 +108,12 @@ public final class LockedAutoConfiguration {
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
         static OutsideTransactionLockClient.PostProcessor outsideTransactionPostProcessor() {
             return new OutsideTransactionLockClient.PostProcessor();
+        }
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static TransactionEvents lockedTransactionEvents() {
+            return new TransactionEvents();
         }
     }
 }

@@ -4,6 +4,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -36,15 +37,31 @@ import reactor.util.Loggers;
  * Parser and cache of {@link Locked} methods. It looks up beans lazily, because its advisor is created before other
  * beans.
  */
-final class LockedMethods {
+final class LockedMethods implements LockUse.Methods {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
 
     private final ConfigurableBeanFactory beans;
     private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private final @Nullable ThreadTransactions ofThreads;
+    private final @Nullable ChainTransactions ofChains;
+    private volatile boolean hasFenced;
 
     LockedMethods(ConfigurableBeanFactory beans) {
         this.beans = beans;
+        this.ofThreads =
+                OptionalClasses.TRANSACTIONS && OptionalClasses.BLOCKING ? new ThreadTransactions(beans) : null;
+        this.ofChains = OptionalClasses.TRANSACTIONS ? new ChainTransactions(beans) : null;
+    }
+
+    @Override
+    public boolean hasAny() {
+        return !methods.isEmpty();
+    }
+
+    @Override
+    public boolean hasFenced() {
+        return hasFenced;
     }
 
     /** Intercepts a call, and runs it under its locks, or returns a publisher that does so. */
@@ -76,6 +93,10 @@ final class LockedMethods {
     private LockedMethod read(Method method, Class<?> targetClass) {
         List<MergedAnnotation<Locked>> annotations = LockedAnnotations.find(method, targetClass);
         annotations.forEach(annotation -> checkSignature(annotation, method));
+        if (annotations.stream()
+                .anyMatch(each -> each.getEnum("fenced", Locked.Fencing.class) != Locked.Fencing.FALSE)) {
+            hasFenced = true;
+        }
         BeanFactoryResolver resolver = new BeanFactoryResolver(beans);
         if (BlockingResult.isBlocking(method)) {
             return new BlockingMethod(
@@ -83,14 +104,16 @@ final class LockedMethods {
                     annotations.stream()
                             .map(each -> lock(each, method, locks -> BlockingScope.of(each, beans)))
                             .toList(),
-                    resolver);
+                    resolver,
+                    ofThreads);
         }
         return new ReactiveMethod(
                 ResultType.of(method),
                 annotations.stream()
                         .map(each -> lock(each, method, locks -> LockScope.of(each, locks, beans)))
                         .toList(),
-                resolver);
+                resolver,
+                ofChains);
     }
 
     private static void checkSignature(MergedAnnotation<Locked> annotation, Method method) {
@@ -120,7 +143,7 @@ final class LockedMethods {
             LockClient locks = locks();
             LockRequest request = terms.request(beans.getBeanProvider(LockProfiles.class)
                     .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of())));
-            request = name.constant().map(request::name).orElse(request);
+            request = name.constant().map(request::name).orElse(request).reentrant();
             // Sends nothing without a subscription, but rejects settings that the backend does not support.
             Objects.requireNonNull(locks.tryAcquire(request));
             return new MethodLock<>(name, request, scope.apply(locks));

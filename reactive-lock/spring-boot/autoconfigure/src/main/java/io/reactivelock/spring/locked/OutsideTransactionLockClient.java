@@ -5,18 +5,22 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.IllegalTransactionStateException;
-import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.reactive.TransactionContext;
+import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * Client that rejects {@code withLock} and its variants inside a Spring transaction. They would release the lock before
  * the commit, so the next holder would read old data. Each waiter would also occupy a pooled connection that the holder
- * needs. {@code acquire} and {@code tryAcquire} are allowed, because their lease can outlive the transaction.
+ * needs. {@code acquire} and {@code tryAcquire} are allowed, because their lease can outlive the transaction. A
+ * re-entry is allowed too, because the outer lease goes on, and so is a method that has its own transaction.
  */
 final class OutsideTransactionLockClient extends DelegatingLockClient {
     OutsideTransactionLockClient(LockClient locks) {
@@ -25,46 +29,94 @@ final class OutsideTransactionLockClient extends DelegatingLockClient {
 
     @Override
     public <T> Mono<T> withLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-        return refuseInTransaction(request).then(locks().withLock(request, work));
+        return one(request, false, locks().withLock(request, work));
     }
 
     @Override
     public <T> Mono<T> tryWithLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-        return refuseInTransaction(request).then(locks().tryWithLock(request, work));
+        return one(request, true, locks().tryWithLock(request, work));
     }
 
     @Override
     public <T> Flux<T> withLockMany(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-        return refuseInTransaction(request).thenMany(locks().withLockMany(request, work));
+        return many(request, false, locks().withLockMany(request, work));
     }
 
     @Override
     public <T> Flux<T> tryWithLockMany(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-        return refuseInTransaction(request).thenMany(locks().tryWithLockMany(request, work));
+        return many(request, true, locks().tryWithLockMany(request, work));
     }
 
-    private static Mono<Void> refuseInTransaction(LockRequest request) {
-        return TransactionSynchronizationManager.forCurrentTransaction()
-                .onErrorComplete(NoTransactionException.class)
-                .filter(TransactionSynchronizationManager::isActualTransactionActive)
-                .flatMap(transaction -> Mono.error(new IllegalTransactionStateException(
-                        "lock '" + request.name() + "' would be released before the transaction around it commits"
-                                + transaction(transaction)
-                                + remedy(transaction))));
+    private <T> Mono<T> one(LockRequest request, boolean isSingleTry, Mono<T> call) {
+        return Mono.deferContextual(context -> {
+            Mono<Lease> turn = turn(context, request, isSingleTry);
+            return turn == null ? call : turn.flatMap(kept -> call.contextWrite(kept::putInto));
+        });
+    }
+
+    private <T> Flux<T> many(LockRequest request, boolean isSingleTry, Flux<T> call) {
+        return Flux.deferContextual(context -> {
+            Mono<Lease> turn = turn(context, request, isSingleTry);
+            return turn == null ? call : turn.flatMapMany(kept -> call.contextWrite(kept::putInto));
+        });
+    }
+
+    /** Returns the turn that a re-entry must use, or a refusal, or null if no transaction concerns the call. */
+    private @Nullable Mono<Lease> turn(ContextView context, LockRequest request, boolean isSingleTry) {
+        TransactionContext transaction = ChainTransactions.current(context);
+        if (transaction == null) {
+            return null;
+        }
+        Lease outer =
+                request.isReentrant() ? Lease.current(context, request.name()).orElse(null) : null;
+        if (outer != null && outer.isValid()) {
+            KeptTurn kept = keptTurn(new TransactionSynchronizationManager(transaction), transaction, outer);
+            return kept == null ? null : kept.lease(locks(), request, isSingleTry);
+        }
+        if (!transaction.isActualTransactionActive() || ChainTransactions.isAdmitted(context)) {
+            return null;
+        }
+        Mono<Lease> refusal = Mono.error(refusal(request.name(), transaction.getCurrentTransactionName()));
+        return outer == null ? refusal : outer.failIfLost().then(refusal);
+    }
+
+    /** The parallel branches of one transaction share its state, which Spring does not synchronize. */
+    private static @Nullable KeptTurn keptTurn(
+            TransactionSynchronizationManager transaction, Object state, Lease outer) {
+        KeptTurn.Key key = new KeptTurn.Key(outer);
+        synchronized (state) {
+            if (transaction.getResource(key) instanceof KeptTurn known) {
+                return known;
+            }
+            if (!transaction.isActualTransactionActive() || !transaction.isSynchronizationActive()) {
+                return null;
+            }
+            KeptTurn turn = new KeptTurn(outer);
+            transaction.bindResource(key, turn);
+            transaction.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public Mono<Void> afterCompletion(int status) {
+                    return Mono.fromRunnable(() -> {
+                        transaction.unbindResourceIfPossible(key);
+                        turn.end();
+                    });
+                }
+            });
+            return turn;
+        }
     }
 
     /** The filter for idempotent requests opens its transaction before any handler can take a lock. */
-    private static String remedy(TransactionSynchronizationManager transaction) {
-        return "idempotent request".equals(transaction.getCurrentTransactionName())
-                ? "; lock in its transaction with TransactionLock or SELECT FOR UPDATE, or take the lock in a WebFilter"
-                : "; take the lock first, and open the transaction inside it";
-    }
-
-    private static String transaction(TransactionSynchronizationManager transaction) {
-        String name = transaction.getCurrentTransactionName();
-        return name == null ? "" : " (" + name + ")";
+    static IllegalTransactionStateException refusal(String lock, @Nullable String transaction) {
+        String remedy = "idempotent request".equals(transaction)
+                ? "lock in its transaction with TransactionLock or SELECT FOR UPDATE, or take the lock in a WebFilter"
+                : "take the lock first, and open the transaction inside it, or give the locked method its own with"
+                        + " REQUIRES_NEW";
+        return new IllegalTransactionStateException(
+                "lock '" + lock + "' would be released before the transaction around it" + " commits"
+                        + (transaction == null ? "" : " (" + transaction + ")") + "; " + remedy);
     }
 
     /** Post-processor that wraps every {@link LockClient} bean in an {@link OutsideTransactionLockClient}. */

@@ -2,26 +2,64 @@ package io.reactivelock.spring.locked;
 
 import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.expression.BeanResolver;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
-/** A method whose result acquires the locks on each subscription, and calls the method inside the innermost one. */
-record ReactiveMethod(ResultType result, List<MethodLock<LockScope>> locks, BeanResolver beans)
+/**
+ * A method whose result acquires the locks on each subscription, and calls the method inside the innermost one.
+ *
+ * @param transactions null if the application has no spring-tx
+ */
+record ReactiveMethod(
+        ResultType result,
+        List<MethodLock<LockScope>> locks,
+        BeanResolver beans,
+        @Nullable ChainTransactions transactions)
         implements LockedMethod {
     @Override
     public Object invoke(ProxyMethodInvocation call) {
         return result.fromPublisher(
                 result.isMany()
-                        ? Flux.defer(() -> many(call, new CallLocks<>(locks, call, beans), 0))
-                        : Mono.defer(() -> one(call, new CallLocks<>(locks, call, beans), 0)));
+                        ? Flux.deferContextual(context -> many(context, call))
+                        : Mono.deferContextual(context -> one(context, call)));
     }
 
-    private Mono<Object> one(ProxyMethodInvocation call, CallLocks<LockScope> wanted, int held) {
-        if (held < wanted.size()) {
-            return wanted.scope(held).one(wanted.request(held), () -> one(call, wanted, held + 1));
-        }
+    private Mono<Object> one(ContextView context, ProxyMethodInvocation call) {
+        CallLocks<LockScope> wanted = new CallLocks<>(locks, call, beans);
+        return transactions != null && transactions.admits(context, call)
+                ? transactions
+                        .around(Mono.defer(() ->
+                                one(wanted, 0, () -> proceedOne(call).contextWrite(ChainTransactions::endAdmission))))
+                        .singleOrEmpty()
+                : one(wanted, 0, () -> proceedOne(call));
+    }
+
+    private Flux<Object> many(ContextView context, ProxyMethodInvocation call) {
+        CallLocks<LockScope> wanted = new CallLocks<>(locks, call, beans);
+        return transactions != null && transactions.admits(context, call)
+                ? transactions.around(Flux.defer(
+                        () -> many(wanted, 0, () -> proceedMany(call).contextWrite(ChainTransactions::endAdmission))))
+                : many(wanted, 0, () -> proceedMany(call));
+    }
+
+    private static Mono<Object> one(CallLocks<LockScope> wanted, int held, Supplier<Mono<Object>> method) {
+        return held < wanted.size()
+                ? wanted.scope(held).one(wanted.request(held), () -> one(wanted, held + 1, method))
+                : method.get();
+    }
+
+    private static Flux<Object> many(CallLocks<LockScope> wanted, int held, Supplier<Flux<Object>> method) {
+        return held < wanted.size()
+                ? wanted.scope(held).many(wanted.request(held), () -> many(wanted, held + 1, method))
+                : method.get();
+    }
+
+    private Mono<Object> proceedOne(ProxyMethodInvocation call) {
         try {
             return result.one(LockedMethod.proceed(call));
         } catch (Throwable e) {
@@ -29,10 +67,7 @@ record ReactiveMethod(ResultType result, List<MethodLock<LockScope>> locks, Bean
         }
     }
 
-    private Flux<Object> many(ProxyMethodInvocation call, CallLocks<LockScope> wanted, int held) {
-        if (held < wanted.size()) {
-            return wanted.scope(held).many(wanted.request(held), () -> many(call, wanted, held + 1));
-        }
+    private Flux<Object> proceedMany(ProxyMethodInvocation call) {
         try {
             return result.many(LockedMethod.proceed(call));
         } catch (Throwable e) {

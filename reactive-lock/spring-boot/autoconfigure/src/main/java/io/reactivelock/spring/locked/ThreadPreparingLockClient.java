@@ -4,19 +4,18 @@ import io.reactivelock.DelegatingLockClient;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import org.springframework.transaction.IllegalTransactionStateException;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 
 /**
  * The client below the {@code BlockingLockClient}, which calls it on the thread that will hold the lock. That thread
- * must bring no transaction and no entity from before the lock.
+ * must bring no entity from before the lock, and no transaction that the lock's writes would join.
  */
 final class ThreadPreparingLockClient extends DelegatingLockClient {
-    private static final boolean HAS_JPA = isPresent("jakarta.persistence.EntityManager")
-            && isPresent("org.springframework.orm.jpa.EntityManagerHolder");
-
     private ThreadPreparingLockClient(LockClient locks) {
         super(locks);
     }
@@ -25,32 +24,57 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
         return new ThreadPreparingLockClient(locks);
     }
 
-    static boolean isPresent(String type) {
-        return ClassUtils.isPresent(type, ThreadPreparingLockClient.class.getClassLoader());
-    }
-
     @Override
     public Mono<Lease> acquire(LockRequest request) {
-        prepare(request.name());
-        return locks().acquire(request);
+        return prepared(request, false, locks().acquire(request));
     }
 
     @Override
     public Mono<Lease> tryAcquire(LockRequest request) {
-        prepare(request.name());
-        return locks().tryAcquire(request);
+        return prepared(request, true, locks().tryAcquire(request));
     }
 
-    private static void prepare(String lock) {
-        if (TransactionSynchronizationManager.isActualTransactionActive()) {
-            String transaction = TransactionSynchronizationManager.getCurrentTransactionName();
-            throw new IllegalTransactionStateException("lock '" + lock
-                    + "' would be released before the transaction around it commits"
-                    + (transaction == null ? "" : " (" + transaction + ")")
-                    + "; take the lock first, and open the transaction inside it");
+    private Mono<Lease> prepared(LockRequest request, boolean isSingleTry, Mono<Lease> acquire) {
+        String lock = request.name();
+        Lease outer = request.isReentrant() ? HeldLock.current(lock).orElse(null) : null;
+        if (outer != null && outer.isValid()) {
+            if (Lease.current(ThreadLeases.ownContext(), lock).isEmpty()) {
+                ThreadSessions.forgetEarlierReads(lock); // a branch has read before its turn
+            }
+            KeptTurn turn = keptTurn(outer);
+            return turn == null
+                    ? acquire
+                    : turn.lease(locks(), request, isSingleTry).flatMap(kept -> acquire.contextWrite(kept::putInto));
         }
-        if (HAS_JPA) {
-            OpenInView.forgetEarlierReads(lock);
+        if (TransactionSynchronizationManager.isActualTransactionActive()
+                && !ThreadTransactions.isAdmitted()
+                && !ThreadTransactions.isOfTest()) {
+            Mono<Lease> refusal = Mono.error(OutsideTransactionLockClient.refusal(
+                    lock, TransactionSynchronizationManager.getCurrentTransactionName()));
+            return outer == null ? refusal : outer.failIfLost().then(refusal);
         }
+        ThreadSessions.forgetEarlierReads(lock);
+        return acquire;
+    }
+
+    /** Returns null if the thread has no transaction. */
+    private static @Nullable KeptTurn keptTurn(Lease outer) {
+        KeptTurn.Key key = new KeptTurn.Key(outer);
+        if (TransactionSynchronizationManager.getResource(key) instanceof KeptTurn known) {
+            return known;
+        }
+        if (!TransactionSynchronizationManager.isActualTransactionActive() || TransactionEvents.hasEnded()) {
+            return null;
+        }
+        KeptTurn turn = new KeptTurn(outer);
+        TransactionSynchronizationManager.bindResource(key, turn);
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                TransactionSynchronizationManager.unbindResource(key);
+                turn.end();
+            }
+        });
+        return turn;
     }
 }

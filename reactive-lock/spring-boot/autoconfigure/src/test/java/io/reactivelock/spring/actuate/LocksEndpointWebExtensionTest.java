@@ -53,7 +53,7 @@ class LocksEndpointWebExtensionTest {
     }
 
     private LocksEndpoint.WebExtension showing(Show showValues, String... roles) {
-        LocksEndpoint endpoint = new LocksEndpoint(activity, locks, List.of(), showValues);
+        LocksEndpoint endpoint = new LocksEndpoint(activity, locks, List::of, List.of(), showValues);
         return new LocksEndpoint.WebExtension(endpoint, new LocksEndpointProperties(showValues, Set.of(roles), false));
     }
 
@@ -80,7 +80,7 @@ class LocksEndpointWebExtensionTest {
     @Test
     void confirmsNoGuessOfAMaskedName() {
         LocksEndpoint sanitized =
-                new LocksEndpoint(activity, locks, List.of(data -> data.withSanitizedValue()), Show.ALWAYS);
+                new LocksEndpoint(activity, locks, List::of, List.of(data -> data.withSanitizedValue()), Show.ALWAYS);
         LocksEndpointProperties always = new LocksEndpointProperties(Show.ALWAYS, Set.of(), false);
 
         for (var endpoint : List.of(showing(Show.NEVER), new LocksEndpoint.WebExtension(sanitized, always))) {

@@ -289,15 +289,13 @@ class GuardUseTest {
     }
 
     @Test
-    @DisplayName("starts with an older schema, and logs the missing function")
-    void startsWithAnOlderSchemaAndLogsTheMissingFunction(CapturedOutput output) {
+    @DisplayName("does not start with an older schema, and names the missing function")
+    void doesNotStartWithAnOlderSchemaAndNamesTheMissingFunction(CapturedOutput output) {
         start(AsksForGuard.class, "reactive-lock.initialize-schema=always").close();
         execute("DROP FUNCTION " + schema + ".fencing_guard_forget(interval, int)");
 
-        start(AsksForGuard.class).close();
+        assertThatThrownBy(() -> start(AsksForGuard.class)).hasMessageContaining("fencing_guard_forget");
 
-        assertThat(output)
-                .contains("Could not verify the schema of the fencing guard")
-                .contains("fencing_guard_forget");
+        assertThat(output).contains("The schema of the fencing guard is missing or outdated");
     }
 }

@@ -213,7 +213,7 @@ class StartFailureTest {
     @Test
     @DisplayName("locks in PostgreSQL without their schema")
     void explainsAMissingLockSchema(CapturedOutput output) {
-        assertFails(new Class<?>[] {LocksInPostgres.class, BootsR2dbc.class}, withoutRights());
+        assertFails(new Class<?>[] {LocksInPostgres.class, BootsR2dbc.class, TakesLocks.class}, withoutRights());
         assertThat(output)
                 .contains("The schema of the locks is missing or outdated")
                 .contains("Set reactive-lock.initialize-schema=always");
@@ -253,6 +253,9 @@ class StartFailureTest {
                 .contains("The schema of the locks could not be created: ")
                 .contains("Check that the server is running");
     }
+
+    /** An application that takes no lock starts without the schema. */
+    record TakesLocks(LockClient locks) {}
 
     private static void assertFails(Class<?>[] configurations, String... properties) {
         SpringApplicationBuilder application =

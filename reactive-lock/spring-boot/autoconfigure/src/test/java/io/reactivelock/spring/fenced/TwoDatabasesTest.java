@@ -2,14 +2,12 @@ package io.reactivelock.spring.fenced;
 
 import static io.reactivelock.spring.fenced.FencedShop.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryOptions;
 import io.r2dbc.spi.Option;
 import io.reactivelock.LockClient;
-import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Fenced;
 import io.reactivelock.spring.Locked;
@@ -80,7 +78,7 @@ class TwoDatabasesTest {
         }
 
         @Locked(name = "item:#{#sku}", guard = "stockGuard")
-        public Mono<Integer> advanceInTheWrongOne(String sku) {
+        public Mono<Integer> takeFromSalesUnderTheGuardOfStock(String sku) {
             return sales.take(sku);
         }
     }
@@ -212,10 +210,11 @@ class TwoDatabasesTest {
     }
 
     @Test
-    void refusesATokenThatWasAdvancedInTheOtherDatabase() {
-        assertThatThrownBy(() ->
-                        context.getBean(Stocks.class).advanceInTheWrongOne("b").block(PATIENCE))
-                .isInstanceOf(FencingException.class);
-        assertThat(units("sales", "b")).isEqualTo(5);
+    void aLeaseAdvancesInEachDatabaseThatItTouches() {
+        assertThat(context.getBean(Stocks.class)
+                        .takeFromSalesUnderTheGuardOfStock("b")
+                        .block(PATIENCE))
+                .isOne();
+        assertThat(units("sales", "b")).isEqualTo(4);
     }
 }

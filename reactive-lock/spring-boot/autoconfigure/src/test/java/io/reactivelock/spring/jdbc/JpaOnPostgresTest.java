@@ -91,13 +91,13 @@ class JpaOnPostgresTest extends JpaContract {
                         TwoPools.class, InMemoryLocks.class, Boot.class)
                 .web(WebApplicationType.NONE)
                 .properties("url=" + newDatabase());
-        assertThatThrownBy(withoutJpa::run);
-        assertThat(output).contains("None of the DataSource beans [orders, reports] is primary");
+        withoutJpa.run().close();
+        assertThat(output).contains("Not fenced: [orders, reports], because its database lacks the guard's schema");
 
         application(newDatabase(), TwoPools.class, PrimaryPool.class)
                 .run("--reactive-lock.initialize-schema=always")
                 .close();
-        assertThat(output).contains("Only the DataSource 'front' is fenced, and not [dataSource, orders, reports]");
+        assertThat(output).containsPattern("Fenced pools: \\[(orders|dataSource|reports|, ){5}]");
     }
 
     static class InMemoryLocks {
@@ -121,7 +121,7 @@ class JpaOnPostgresTest extends JpaContract {
 
             assertThat(sql.queryForObject("SELECT count(*) FROM stock", Integer.class))
                     .isOne();
-            assertThat(output).contains("Writes to H2 are not fenced");
+            assertThat(output).contains("Not fenced: [dataSource], because the guard needs PostgreSQL");
         }
     }
 }

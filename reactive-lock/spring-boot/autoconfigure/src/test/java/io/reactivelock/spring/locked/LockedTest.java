@@ -575,14 +575,15 @@ class LockedTest {
     }
 
     @Test
-    @DisplayName("is refused if this chain already holds the lock, because it would wait for itself")
-    void refusesReentry() {
+    @DisplayName("re-enters a lock that its chain holds already")
+    void reenters() {
         shops().run(context -> {
             Store store = context.getBean(Store.class);
             LockClient locks = context.getBean(LockClient.class);
 
-            assertThatThrownBy(() -> block(locks.withLock(OTHERS, lease -> store.buy("a"))))
-                    .isInstanceOf(IllegalStateException.class);
+            String bought = block(locks.withLock(OTHERS, lease -> store.buy("a")));
+
+            assertThat(bought).isEqualTo("item:a");
         });
     }
 }

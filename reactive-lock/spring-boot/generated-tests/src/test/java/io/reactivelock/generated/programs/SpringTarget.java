@@ -109,6 +109,9 @@ final class SpringTarget implements Target {
         return Map.of(
                 "auto-commit", (name, work) -> service.locked(name, () -> work.apply(client)),
                 "@Transactional", (name, work) -> service.transactional(name, () -> work.apply(client)),
+                "re-entry",
+                        (name, work) -> service.transactional(
+                                name, () -> service.transactional(name, () -> work.apply(client))),
                 "REQUIRES_NEW", (name, work) -> service.locked(name, () -> nested(service, work.apply(client))));
     }
 

@@ -17,6 +17,7 @@ import org.springframework.context.annotation.Bean;
  * {@link AutoConfigureReactiveLock} imports it.
  */
 @AutoConfiguration(
+        beforeName = "io.reactivelock.spring.client.ChosenStoreAutoConfiguration",
         before = {
             JdbcLockAutoConfiguration.class,
             MySqlLockAutoConfiguration.class,

@@ -1,0 +1,68 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.kubernetes.KubernetesLockBackend;
+import io.reactivelock.record.RecordLockBackend;
+import io.reactivelock.spi.Consistency;
+import io.reactivelock.spi.LockBackend;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Auto-configuration of the store that {@code reactive-lock.store} names. It takes precedence over the stores that the
+ * class path suggests, and backs off if the application defines a {@link LockBackend} or a {@link LockClient}.
+ */
+@AutoConfiguration(
+        before = {
+            JdbcLockAutoConfiguration.class,
+            MySqlLockAutoConfiguration.class,
+            PostgresLockAutoConfiguration.class,
+            RedisLockAutoConfiguration.class
+        })
+@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnMissingBean({LockBackend.class, LockClient.class})
+final class ChosenStoreAutoConfiguration {
+    private static final Logger LOG = Loggers.getLogger(ChosenStoreAutoConfiguration.class);
+
+    @Bean
+    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "memory")
+    LockBackend lockBackend() {
+        LOG.warn(
+                "The locks are in memory (reactive-lock.store=memory), so they exclude no other process. Use them only in"
+                        + " tests and development");
+        return new RecordLockBackend(new MemoryRecords(), Consistency.LINEARIZABLE);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "kubernetes")
+    @ConditionalOnClass(KubernetesLockBackend.class)
+    @EnableConfigurationProperties(KubernetesProperties.class)
+    static class Kubernetes {
+        @Bean
+        KubernetesLockBackend lockBackend(KubernetesProperties properties) {
+            return properties.backend();
+        }
+    }
+
+    /** Another store must not take the place of the chosen one, because other instances would not see its locks. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "kubernetes")
+    @ConditionalOnMissingClass("io.reactivelock.kubernetes.KubernetesLockBackend")
+    static class MissingKubernetes {
+        @Bean
+        LockBackend lockBackend() {
+            throw new StartupException(
+                    "reactive-lock.store is kubernetes, but that store is not on the class path.",
+                    "Add the dependency io.reactivelock:reactive-lock-kubernetes.");
+        }
+    }
+}

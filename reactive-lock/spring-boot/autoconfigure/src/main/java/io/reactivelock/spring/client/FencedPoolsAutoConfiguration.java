@@ -1,0 +1,38 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.spring.internal.FencedPools;
+import java.util.Map;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+
+/** Auto-configuration of the start of the pools that the post-processors for JDBC and R2DBC have found. */
+@AutoConfiguration(
+        after = {JdbcGuardAutoConfiguration.class, FencingGuardAutoConfiguration.class},
+        afterName = "io.reactivelock.spring.fenced.FencedAutoConfiguration")
+@ConditionalOnClass(FencingGuard.class)
+@ConditionalOnBean(FencedPools.class)
+@EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
+final class FencedPoolsAutoConfiguration {
+    @Bean
+    @Lazy(false)
+    PoolStartUp poolStartUp(
+            ConfigurableListableBeanFactory beans,
+            Environment environment,
+            FencedPools pools,
+            FencingGuardProperties properties,
+            ReactiveLockProperties all) {
+        boolean isEnabled = environment.getProperty("reactive-lock.fencing.enabled", Boolean.class, true);
+        return new PoolStartUp(
+                beans,
+                pools,
+                isEnabled && all.initializeSchema().isAlwaysUnless(properties.initializeSchema()),
+                isEnabled ? properties.enforce() : Map.of());
+    }
+}

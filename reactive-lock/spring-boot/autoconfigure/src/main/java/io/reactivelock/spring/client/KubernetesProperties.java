@@ -1,0 +1,41 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.kubernetes.KubernetesLockBackend;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+
+/**
+ * Properties of the locks in Kubernetes. A pod needs none of them.
+ *
+ * @param url Address of the API server, outside a pod. With it, no file of the pod is read.
+ * @param namespace Namespace of the Leases. Defaults to that of the pod.
+ * @param tokenFile File with the bearer token, which may rotate. Defaults to that of the pod's service account.
+ * @param caFile File with the certificates that may sign the server's. Defaults to that of the pod.
+ */
+@ConfigurationProperties("reactive-lock.kubernetes")
+record KubernetesProperties(
+        @Nullable String url,
+        @Nullable String namespace,
+        @Nullable String tokenFile,
+        @Nullable String caFile) {
+    /**
+     * @throws StartupException if a setting is missing or invalid
+     */
+    KubernetesLockBackend backend() {
+        try {
+            KubernetesLockBackend.Builder backend = KubernetesLockBackend.builder();
+            Optional.ofNullable(url).ifPresent(backend::url);
+            Optional.ofNullable(namespace).ifPresent(backend::namespace);
+            Optional.ofNullable(tokenFile).map(Path::of).ifPresent(backend::tokenFile);
+            Optional.ofNullable(caFile).map(Path::of).ifPresent(backend::caFile);
+            return backend.build();
+        } catch (IllegalArgumentException e) {
+            throw new StartupException(
+                    "The locks cannot use Kubernetes: " + e.getMessage() + ".",
+                    "Run in a pod that mounts its service account, or set reactive-lock.kubernetes.url, namespace, token-file"
+                            + " and ca-file. In tests and development, set reactive-lock.store=memory.");
+        }
+    }
+}

@@ -1,0 +1,180 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.spring.internal.FencedPools;
+import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.Pool;
+import io.reactivelock.spring.internal.PoolProxies;
+import io.reactivelock.spring.internal.PoolReport;
+import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.Survey;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.ApplicationListener;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * The start of the fenced pools: it prepares the databases of the tenants, stops an application whose schema is outdated,
+ * and logs which pools are fenced. An application that fences nothing skips all that.
+ */
+final class PoolStartUp implements SmartInitializingSingleton, ApplicationListener<ApplicationReadyEvent> {
+    private static final Logger LOG = Loggers.getLogger(FencedPools.class);
+
+    /** Further pools are asked at their first use, so that the start does not open those of hundreds of tenants. */
+    private static final int ASKED_AT_START = 16;
+
+    private static final Duration LONGEST_QUESTION = Duration.ofSeconds(10);
+
+    private final ConfigurableListableBeanFactory beans;
+    private final FencedPools pools;
+    private final boolean creates;
+    private final Map<String, String> enforced;
+
+    /**
+     * @param creates whether the schema is created and updated
+     * @param enforced the resource of each table to enforce
+     */
+    PoolStartUp(
+            ConfigurableListableBeanFactory beans, FencedPools pools, boolean creates, Map<String, String> enforced) {
+        this.beans = beans;
+        this.pools = pools;
+        this.creates = creates;
+        this.enforced = enforced;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        pools.start(beans.getBean(FencingGuardProperties.class).options(), this::setUp);
+        if (LockUse.ofFence(beans)) {
+            drivers().forEach(PoolProxies::findOthers);
+            forFirstPools(pools::setUp);
+        }
+    }
+
+    private Stream<PoolProxies<?>> drivers() {
+        return beans.getBeansOfType(PoolProxies.class, false, false).values().stream()
+                .map(driver -> (PoolProxies<?>) driver);
+    }
+
+    /** A database that does not answer stops nothing. Its pool is set up at its first use under a lock. */
+    private void forFirstPools(Function<Pool, Mono<Void>> step) {
+        StartUp.await(Flux.fromIterable(pools.all())
+                .filter(pool -> !pool.isWrapper() && pool.survey().state() != PoolState.EXCLUDED)
+                .take(ASKED_AT_START)
+                .flatMap(pool -> step.apply(pool).onErrorResume(e -> !SqlSchema.GUARD.isMissing(e), e -> warn(pool, e)))
+                .then());
+    }
+
+    private static Mono<Void> warn(Pool pool, Throwable failure) {
+        return Mono.fromRunnable(() -> LOG.warn(
+                "Could not prepare the fence of the pool '{}': {}", pool.name(), String.valueOf(failure.getMessage())));
+    }
+
+    /** The main database is prepared by the auto-configured guard, where a failure stops the start. */
+    private Mono<Void> setUp(Pool pool) {
+        if (pool.role() == Pool.Role.MAIN || (!creates && enforced.isEmpty())) {
+            return pools.isInMemory() ? ask(pool) : Mono.empty();
+        }
+        Mono<Void> enforce = Flux.fromIterable(enforced.entrySet())
+                .filter(table ->
+                        pool.role() == Pool.Role.TENANT && pool.survey().state() == PoolState.FENCED)
+                .concatMap(table -> pool.enforce(table.getKey(), table.getValue()))
+                .then();
+        return ask(pool)
+                .then(Mono.defer(() -> needsSchema(pool) ? pool.createSchema().then(ask(pool)) : Mono.empty()))
+                .then(enforce)
+                .onErrorResume(
+                        e -> e instanceof FencingGuardException failure && !failure.isTransient(), e -> warn(pool, e));
+    }
+
+    /** The guard is not installed in a foreign database, but an installed one is kept up to date. */
+    private boolean needsSchema(Pool pool) {
+        Survey found = pool.survey();
+        boolean isMissing = found.state() == PoolState.NO_SCHEMA && pool.role() == Pool.Role.TENANT;
+        return creates && !pool.isWrapper() && !found.isReadOnly() && (isMissing || found.state() == PoolState.FENCED);
+    }
+
+    private static Mono<Void> ask(Pool pool) {
+        return pool.ask().timeout(LONGEST_QUESTION);
+    }
+
+    /** Runs at the end of the start, because the application's runners may create the schema. */
+    @Override
+    public void onApplicationEvent(ApplicationReadyEvent event) {
+        if (event.getApplicationContext().getBeanFactory() != beans || !LockUse.ofFence(beans)) {
+            return;
+        }
+        forFirstPools(pool -> ask(pool)
+                .then(Mono.defer(() -> pool.survey().state() == PoolState.FENCED && !pool.isWrapper()
+                        ? pool.verifySchema().doOnError(SqlSchema.GUARD::isMissing, e -> nameOutdated(pool))
+                        : Mono.empty())));
+        drivers().forEach(PoolProxies::relatePools);
+        report();
+    }
+
+    private static void nameOutdated(Pool pool) {
+        LOG.error(
+                "The guard's schema is outdated behind the pool '{}'. Update it, or name a pool that no locked code writes"
+                        + " to in reactive-lock.fencing.exclude",
+                pool.name());
+    }
+
+    private void report() {
+        List<PoolReport.Line> lines = pools.lines();
+        if (lines.isEmpty()) {
+            return;
+        }
+        StringBuilder text = new StringBuilder("Fenced pools: ")
+                .append(lines.stream()
+                        .filter(line -> line.state() == PoolState.FENCED)
+                        .map(PoolReport.Line::name)
+                        .toList());
+        lines.stream()
+                .filter(line -> line.state() != PoolState.FENCED)
+                .collect(Collectors.groupingBy(
+                        PoolReport.Line::state,
+                        TreeMap::new,
+                        Collectors.mapping(PoolReport.Line::name, Collectors.toList())))
+                .forEach((state, names) -> text.append(". Not fenced: ")
+                        .append(names)
+                        .append(", because ")
+                        .append(state.explanation()));
+        boolean lacksGuard = pools.hasFenced() && lacksGuard();
+        if (lacksGuard) {
+            text.append(
+                            ". No reactive @Locked method is fenced, because the application has no guard: mark one pool as")
+                    .append(" @Primary and give its database the guard's schema, or define a guard bean");
+        }
+        if (!pools.unknownExclusions().isEmpty()) {
+            text.append(". reactive-lock.fencing.exclude names no pool with ").append(pools.unknownExclusions());
+        }
+        if (lacksGuard || !lines.stream().allMatch(line -> line.state().isHarmless())) {
+            LOG.warn(text.toString());
+        } else {
+            LOG.info(text.toString());
+        }
+    }
+
+    /** A thread's lease is fenced without a guard bean, but the lease of a reactive method is not. */
+    private boolean lacksGuard() {
+        if (beans.containsBean("fencedDataSources")) {
+            return false;
+        }
+        boolean hasMainSchema = pools.all().stream()
+                .noneMatch(
+                        pool -> pool.role() == Pool.Role.MAIN && pool.survey().state() == PoolState.NO_SCHEMA);
+        return !hasMainSchema || beans.getBeanNamesForType(FencingGuard.class, true, false).length == 0;
+    }
+}

@@ -1,0 +1,212 @@
+package io.reactivelock.spring.fenced;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
+import io.reactivelock.spring.internal.FencedPools;
+import io.reactivelock.spring.internal.Pool;
+import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.Survey;
+import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.PooledConnections;
+import java.util.Collections;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.reactivestreams.Publisher;
+import org.springframework.transaction.reactive.TransactionContext;
+import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * One {@link ConnectionFactory}, which checks the fenced leases of its borrowers. A lease that another pool's guard has
+ * fenced advances here at its first connection. Spring's router checks only the connections that no fence below has seen.
+ * (E23)
+ */
+final class FactoryPool extends Pool {
+    private final ConnectionFactory factory;
+    private final FencedPools pools;
+    private final CheckedConnections checked;
+    private final boolean isOneDatabase;
+    private final Supplier<R2dbcFencingGuard> guard;
+
+    /** The sessions that are known to see a guard, behind a factory that may route. */
+    private final Set<Connection> fencedSessions =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    /** Fences the targets that a router has gained, and tells whether there were any. */
+    private volatile BooleanSupplier fenceNewTargets = () -> false;
+
+    FactoryPool(String name, ConnectionFactory factory, FencedPools pools) {
+        super(name);
+        this.factory = factory;
+        this.pools = pools;
+        // Spring can lose a connection that it has borrowed in the context of a transaction.
+        this.checked = new CheckedConnections(factory, context -> context.getOrDefault(TransactionContext.class, null));
+        this.isOneDatabase = CheckedConnections.isOneDatabase(factory);
+        this.guard = SingletonSupplier.of(() -> R2dbcFencingGuard.create(factory, pools.options()));
+    }
+
+    void routes(BooleanSupplier fenceTargets) {
+        noteWrapper();
+        fenceNewTargets = fenceTargets;
+    }
+
+    @Override
+    public R2dbcFencingGuard guard() {
+        return guard.get();
+    }
+
+    /** Lends a connection in the place of the factory's own request. */
+    Mono<Connection> lend(Publisher<? extends Connection> request) {
+        return Mono.deferContextual(context -> {
+            SortedMap<String, FencingToken> tokens = CheckedConnections.fencedTokens(context);
+            if (tokens.isEmpty()) {
+                return Mono.from(request);
+            }
+            context.<AtomicBoolean>getOrEmpty(FactoryPool.class).ifPresent(isServed -> isServed.set(true));
+            if (survey().state() == PoolState.EXCLUDED) {
+                return Mono.<Connection>from(request).contextWrite(Lender::exempt);
+            }
+            if (isWrapper()) {
+                return routed(request, tokens);
+            }
+            if (checked.hasAdvanced(tokens)) {
+                return checked.create(request);
+            }
+            return (isOneDatabase ? pools.setUp(this) : Mono.<Void>empty())
+                    .then(checked.borrow(isOneDatabase ? request : asWriter(request), tokens))
+                    .flatMap(connection -> owned(judged(connection, request, tokens)));
+        });
+    }
+
+    private Mono<Connection> routed(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
+        AtomicBoolean isServed = new AtomicBoolean();
+        return asWriter(request)
+                .contextWrite(context -> context.put(FactoryPool.class, isServed))
+                .flatMap(connection -> {
+                    if (isServed.get()) {
+                        return Mono.just(connection);
+                    }
+                    return owned(
+                            fenceNewTargets.getAsBoolean()
+                                    ? Mono.from(connection.close()).then(lend(factory.create()))
+                                    : judged(connection, request, tokens));
+                });
+    }
+
+    /** Asks a router for the connection of a writer, so that it does not choose a replica for a holder. */
+    private static Mono<Connection> asWriter(Publisher<? extends Connection> request) {
+        return Mono.deferContextual(context -> {
+            TransactionContext transaction = context.getOrDefault(TransactionContext.class, null);
+            if (transaction == null || !transaction.isCurrentTransactionReadOnly()) {
+                return Mono.from(request);
+            }
+            transaction.setCurrentTransactionReadOnly(false);
+            return Mono.using(
+                    () -> transaction, any -> Mono.from(request), own -> own.setCurrentTransactionReadOnly(true));
+        });
+    }
+
+    /** Lets the steps on a borrowed connection end after a cancel, and then returns that connection to its pool. */
+    private static Mono<Connection> owned(Mono<Connection> steps) {
+        return Mono.deferContextual(context -> {
+            AtomicBoolean isTaken = new AtomicBoolean(); // by the subscriber or by its cancellation
+            Mono<Connection> ready = steps.cache();
+            return ready.filter(connection -> isTaken.compareAndSet(false, true))
+                    .doOnCancel(() -> {
+                        if (isTaken.compareAndSet(false, true)) {
+                            ready.flatMap(connection -> Mono.from(connection.close()))
+                                    .onErrorComplete()
+                                    .contextWrite(context)
+                                    .subscribe();
+                        }
+                    });
+        });
+    }
+
+    private Mono<Connection> judged(
+            Connection connection, Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
+        Mono<Void> close = Mono.defer(() -> Mono.from(connection.close()));
+        return surveyOf(connection)
+                .onErrorResume(e -> close.onErrorComplete().then(Mono.error(e)))
+                .flatMap(found -> {
+                    if (found.state() == PoolState.FENCED) {
+                        return checked.follow(connection, tokens);
+                    }
+                    if (isOneDatabase && found.state().isReplica()) { // the wait borrows from this pool
+                        return close.then(pools.caughtUp(this, found, tokens))
+                                .then(Mono.<Connection>from(request).contextWrite(Lender::exempt));
+                    }
+                    lendsUnfenced(found.state().isReplica() ? Survey.of(PoolState.LONE_REPLICA) : found);
+                    return Mono.just(connection);
+                });
+    }
+
+    /** A holder asks again wherever the answer may have changed, so that no write stays unchecked for long. */
+    private Mono<Survey> surveyOf(Connection connection) {
+        Survey known = survey();
+        Connection session = PooledConnections.bare(connection);
+        if (isOneDatabase ? !known.state().mayChange() : fencedSessions.contains(session)) {
+            return Mono.just(isOneDatabase ? known : Survey.of(PoolState.FENCED));
+        }
+        String sql = Survey.query(connection.getMetadata().getDatabaseProductName());
+        Mono<Survey> reply = sql == null
+                ? Mono.just(Survey.of(PoolState.OTHER_PRODUCT))
+                : text(connection, sql).map(text -> Survey.parse(text, false));
+        return reply.doOnNext(found -> {
+            note(found);
+            if (!isOneDatabase && found.state() == PoolState.FENCED) {
+                fencedSessions.add(session);
+            }
+        });
+    }
+
+    private Mono<String> text(Connection connection, String query) {
+        Mono<Void> end = Mono.defer(
+                () -> connection.isAutoCommit() ? Mono.empty() : Mono.from(connection.rollbackTransaction()));
+        return Flux.defer(() -> connection.createStatement(query).execute())
+                .concatMap(result -> result.map(row -> String.valueOf(row.get(0, String.class))))
+                .last()
+                .flatMap(end::thenReturn)
+                .timeout(pools.options().replyTimeout());
+    }
+
+    private <T> Mono<T> onOwnConnection(Function<Connection, Mono<T>> step) {
+        return Mono.usingWhen(Mono.defer(() -> Mono.from(factory.create())), step, Connection::close)
+                .contextWrite(Lender::exempt);
+    }
+
+    @Override
+    public Mono<Void> ask() {
+        return onOwnConnection(this::surveyOf).then();
+    }
+
+    @Override
+    public Mono<String> shownToken(String lock) {
+        return onOwnConnection(connection ->
+                text(connection, Survey.tokenQuery(connection.getMetadata().getDatabaseProductName(), lock)));
+    }
+
+    @Override
+    public Mono<Void> createSchema() {
+        return Mono.defer(() -> guard().createSchema());
+    }
+
+    @Override
+    public Mono<Void> verifySchema() {
+        return Mono.defer(() -> guard().verifySchema());
+    }
+
+    @Override
+    public Mono<Void> enforce(String table, String resource) {
+        return Mono.defer(() -> guard().enforce(table, resource));
+    }
+}

@@ -1,0 +1,63 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient.Work;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import java.sql.Connection;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.InfrastructureProxy;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import reactor.core.publisher.Mono;
+
+/**
+ * The fence of a locked method inside the transaction of a test. That transaction began before the lock, and can span
+ * several leases, so each lease is checked in it. Enforced tables then accept its writes.
+ */
+final class TestChecks {
+    private TestChecks() {}
+
+    /** Tells whether the method will write in the transaction of a test. */
+    static boolean apply(FencingGuard guard) {
+        return guard instanceof JdbcFencingGuard && !ThreadTransactions.isAdmitted() && ThreadTransactions.isOfTest();
+    }
+
+    /** The locks of an earlier test can have left a higher fence. The rejection would abort the whole transaction. */
+    static LockRequest above(LockRequest request, FencingGuard guard) {
+        return HeldLock.current(request.name()).isPresent()
+                ? request
+                : request.tokenAbove(BlockingCalls.awaitUninterruptibly(guard.highestToken(request.name()))
+                        .map(FencingToken::value)
+                        .orElse(0L));
+    }
+
+    static Work<Optional<Object>, Throwable> before(Work<Optional<Object>, Throwable> work, FencingGuard guard) {
+        return lease -> {
+            // The check needs a fence. A later advance would wait for the test's transaction, so the check raises it.
+            BlockingCalls.awaitUninterruptibly(guard.highestToken(lease.name())
+                    .switchIfEmpty(guard.advance(lease.name(), lease.token()).then(Mono.empty())));
+            for (Map.Entry<Object, Object> bound : Map.copyOf(TransactionSynchronizationManager.getResourceMap())
+                    .entrySet()) {
+                if (bound.getValue() instanceof ConnectionHolder holder && leadsTo(bound.getKey(), guard.fence())) {
+                    Connection connection = DataSourceUtils.getTargetConnection(holder.getConnection());
+                    ((JdbcFencingGuard) guard).check(connection, lease.name(), lease.token());
+                }
+            }
+            return work.run(lease);
+        };
+    }
+
+    private static boolean leadsTo(@Nullable Object source, Object pool) {
+        Object own = source instanceof InfrastructureProxy proxy ? proxy.getWrappedObject() : source;
+        return own == pool
+                || (own instanceof DelegatingDataSource wrapper && leadsTo(wrapper.getTargetDataSource(), pool));
+    }
+}

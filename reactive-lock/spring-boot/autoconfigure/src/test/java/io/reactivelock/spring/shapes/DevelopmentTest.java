@@ -1,0 +1,94 @@
+package io.reactivelock.spring.shapes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.spring.internal.PoolState;
+import java.util.Map;
+import java.util.UUID;
+import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Mono;
+
+/** An application on H2, or one that has only added the dependency. */
+@ExtendWith(OutputCaptureExtension.class)
+class DevelopmentTest {
+    private static HikariDataSource h2() {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl("jdbc:h2:mem:" + UUID.randomUUID());
+        return pool;
+    }
+
+    @Test
+    void theDependencyAloneNeedsNoStoreAndKeepsThePoolsFields() {
+        try (ConfigurableApplicationContext context = Applications.start(
+                beans -> beans.registerBean(HikariDataSource.class, DevelopmentTest::h2),
+                "reactive-lock.initialize-schema=never")) {
+            HikariDataSource pool = context.getBean(HikariDataSource.class);
+
+            assertThat(ClassUtils.getUserClass(pool)).isEqualTo(HikariDataSource.class);
+            assertThat(new DirectFieldAccessor(pool).getPropertyValue("pool"))
+                    .as("the field that Boot's meters read")
+                    .isNotNull();
+            assertThatThrownBy(() -> context.getBean(LockClient.class)
+                            .acquire(LockRequest.of("a"))
+                            .block(Site.PATIENCE))
+                    .hasMessageContaining("reactive-lock.store=memory");
+        }
+    }
+
+    @Test
+    void aLockedMethodOnH2NeedsOneProperty(CapturedOutput output) {
+        try (JdbcShop shop = new JdbcShop()) {
+            assertThatThrownBy(() -> shop.start(h2(), "reactive-lock.initialize-schema=never"));
+            assertThat(output).contains("set reactive-lock.store=memory");
+
+            shop.start(h2(), "reactive-lock.store=memory");
+            shop.sales().transactional("a", () -> shop.sql().execute("CREATE TABLE sale AS SELECT 1 AS units"));
+
+            assertThat(shop.sql().queryForObject("SELECT units FROM sale", Long.class))
+                    .isOne();
+            assertThat(output).contains("they exclude no other process");
+        }
+    }
+
+    @Test
+    void theVariableForATestServerStopsNoStart() {
+        try (ConfigurableApplicationContext context = Applications.start(
+                beans -> beans.getEnvironment()
+                        .getPropertySources()
+                        .addFirst(new SystemEnvironmentPropertySource(
+                                "test-systemEnvironment", Map.of("REACTIVELOCK_REDIS", "redis://127.0.0.1:1"))),
+                "reactive-lock.store=memory")) {
+            assertThat(context.getBean(LockClient.class)
+                            .tryWithLock(LockRequest.of("a"), lease -> Mono.just(1))
+                            .block(Site.PATIENCE))
+                    .isOne();
+        }
+    }
+
+    @Test
+    void aBeanOfAFinalClassKeepsItAndIsNamed() {
+        try (JdbcShop shop = new JdbcShop()) {
+            shop.start(
+                    beans -> {
+                        JdbcShop.primary(beans, DevelopmentTest::h2);
+                        beans.registerBean("reports", JdbcDataSource.class, JdbcDataSource::new);
+                    },
+                    "reactive-lock.store=memory");
+
+            assertThat(shop.context().getBean("reports")).isExactlyInstanceOf(JdbcDataSource.class);
+            assertThat(Applications.pools(shop.context())).containsEntry("reports", PoolState.FINAL_CLASS);
+        }
+    }
+}

@@ -1,0 +1,178 @@
+package io.reactivelock.spring.shapes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.shapes.R2dbcShop.Sales;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.transaction.IllegalTransactionStateException;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
+
+/** Reactive locked methods inside transactions, and inside each other. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("full")
+class R2dbcTransactionsTest {
+    private static final int BRANCHES = 100;
+
+    private final R2dbcShop shop = new R2dbcShop();
+    private Site site;
+    private Sales sales;
+
+    @BeforeAll
+    void start() {
+        site = Site.shared("main");
+        shop.start(shop.pool(site));
+        sales = shop.sales();
+    }
+
+    @AfterAll
+    void stop() {
+        shop.close();
+    }
+
+    private static void await(Mono<?> call) {
+        call.block(Site.PATIENCE);
+    }
+
+    @Test
+    void aMethodWithItsOwnTransactionLocksInsideAnother() {
+        String sku = Site.newSku();
+
+        assertThatThrownBy(() -> await(sales.inTransaction(shop.sale("plain", sku)
+                        .then(sales.apart(sku, shop.sale("strict", sku)))
+                        .then(sales.transactional(sku, Mono.empty())))))
+                .isInstanceOf(IllegalTransactionStateException.class)
+                .hasMessageContaining("REQUIRES_NEW");
+
+        assertThat(List.of(site.sold("plain", sku), site.sold("strict", sku))).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void theLocksInsideSuchAMethodAreJudgedByThemselves() {
+        assertThatThrownBy(() ->
+                        await(sales.inTransaction(sales.apart(Site.newSku(), sales.locked("other", Mono.empty())))))
+                .isInstanceOf(IllegalTransactionStateException.class);
+    }
+
+    @Test
+    void aWaiterThatKeepsAConnectionExplainsItsTimeout() {
+        String sku = Site.newSku();
+        Mono<Void> unrelated =
+                sales.inTransaction(sales.impatient(sku).then()).contextWrite(ofHolder -> Context.empty());
+
+        assertThatThrownBy(() -> await(sales.locked(sku, unrelated)))
+                .isInstanceOf(LockTimeoutException.class)
+                .hasMessageContaining("wait for a lock inside a transaction", "enlarge the pool");
+    }
+
+    @Test
+    void aWriteAfterTheLeaseNamesTheWayOut() {
+        String sku = Site.newSku();
+        AtomicReference<Context> ofHolder = new AtomicReference<>(Context.empty());
+        await(sales.locked(
+                sku, Mono.deferContextual(context -> Mono.fromRunnable(() -> ofHolder.set(Context.of(context))))));
+        await(sales.locked(sku, Mono.empty()));
+        Mono<Void> record = shop.sale("plain", sku);
+
+        assertThatThrownBy(() -> await(record.contextWrite(ofHolder.get())))
+                .hasStackTraceContaining("R2dbcFencingGuard::unchecked");
+        await(record.contextWrite(R2dbcFencingGuard::unchecked).contextWrite(ofHolder.get()));
+
+        assertThat(site.sold("plain", sku)).isOne();
+    }
+
+    /** The places of the transactions in a method whose branches re-enter its lock. */
+    enum Branches {
+        WITHOUT_TRANSACTIONS,
+        IN_THE_OUTER_TRANSACTION,
+        WITH_A_TRANSACTION_INSIDE_THE_LOCK,
+        WITH_A_TRANSACTION_AROUND_THE_LOCK
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void parallelBranchesStoreEachSale(Branches kind) { // A16, A18
+        for (String table : List.of("plain", "strict")) {
+            String sku = Site.newSku();
+            Mono<Void> sale = shop.number(
+                            "SELECT coalesce(max(sold), 0)::int8 FROM " + table + " WHERE sku = '" + sku + "'")
+                    .flatMap(sold -> shop.execute(
+                            "INSERT INTO %s VALUES ('%s', %d) ON CONFLICT (sku) DO UPDATE SET sold = excluded.sold"
+                                    .formatted(table, sku, sold + 1)));
+            Mono<Void> branch = switch (kind) {
+                case WITHOUT_TRANSACTIONS -> sales.locked(sku, sale);
+                case IN_THE_OUTER_TRANSACTION, WITH_A_TRANSACTION_INSIDE_THE_LOCK -> sales.transactional(sku, sale);
+                case WITH_A_TRANSACTION_AROUND_THE_LOCK -> sales.inTransaction(sales.locked(sku, sale));
+            };
+            Mono<Void> all = Flux.range(0, BRANCHES).flatMap(each -> branch).then();
+
+            await(kind == Branches.IN_THE_OUTER_TRANSACTION ? sales.transactional(sku, all) : sales.locked(sku, all));
+
+            assertThat(site.sold(table, sku)).isEqualTo(BRANCHES);
+        }
+    }
+
+    @Test
+    void aTransactionKeepsItsTurnUntilItEnds() { // A18
+        String sku = Site.newSku();
+        List<Boolean> wasFree = new CopyOnWriteArrayList<>();
+
+        await(sales.locked(sku, Mono.deferContextual(ofOuter -> {
+            Mono<Void> branch = sales.ifFree(sku)
+                    .defaultIfEmpty(false)
+                    .doOnNext(wasFree::add)
+                    .contextWrite(any -> Context.of(ofOuter))
+                    .then();
+            return sales.inTransaction(sales.locked(sku, shop.sale("strict", sku))
+                            .then(branch)
+                            .then(sales.inNewTransaction(sales.locked(sku, shop.sale("plain", sku)))))
+                    .then(branch);
+        })));
+
+        assertThat(wasFree).containsExactly(false, true);
+        assertThat(List.of(site.sold("plain", sku), site.sold("strict", sku))).containsExactly(1L, 1L);
+    }
+
+    @Test
+    void anErrorAfterAReentryRollsItsWriteBack() {
+        String sku = Site.newSku();
+
+        assertThatThrownBy(() -> await(sales.transactional(
+                        sku,
+                        sales.transactional(sku, shop.sale("strict", sku)).then(Mono.error(ArithmeticException::new)))))
+                .isInstanceOf(ArithmeticException.class);
+
+        assertThat(site.sold("strict", sku)).isZero();
+    }
+
+    @Test
+    void aFencedMethodIsCheckedInTheTransactionOfAnUnfencedOne() { // A17
+        String sku = Site.newSku();
+        Mono<Void> overtaken = FencingGuard.currentLease()
+                .publishOn(Schedulers.boundedElastic())
+                .flatMap(site::overtake);
+
+        await(sales.unfenced(sku, sales.transactional(sku, shop.sale("strict", sku))));
+        assertThatThrownBy(() ->
+                        await(sales.unfenced(sku, overtaken.then(sales.transactional(sku, shop.sale("plain", sku))))))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(List.of(site.sold("plain", sku), site.sold("strict", sku))).containsExactly(0L, 1L);
+    }
+}

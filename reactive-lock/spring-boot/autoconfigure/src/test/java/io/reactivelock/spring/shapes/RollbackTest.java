@@ -1,0 +1,71 @@
+package io.reactivelock.spring.shapes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.spring.shapes.JdbcShop.Sales;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.TestPropertySource;
+import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
+import org.springframework.test.context.transaction.TestTransaction;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.annotation.Transactional;
+
+/** A test that Spring rolls back calls locked methods, on a real fence. */
+@SpringJUnitConfig(RollbackTest.Beans.class)
+@TestPropertySource(properties = "reactive-lock.store=memory")
+@Transactional
+@DirtiesContext
+@Tag("full")
+class RollbackTest {
+    private static final String SKU = Site.newSku();
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableAutoConfiguration(
+            excludeName = {
+                "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
+                "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration"
+            })
+    @Import(Sales.class)
+    static class Beans {
+        @Bean
+        DataSource dataSource() {
+            return Site.shared("main").driver();
+        }
+
+        @Bean
+        DataSourceTransactionManager transactionManager(DataSource source) {
+            return new DataSourceTransactionManager(source);
+        }
+    }
+
+    @Test
+    void writesAnEnforcedTableUnderSeveralLeases(@Autowired Sales sales, @Autowired DataSource source) {
+        JdbcTemplate sql = new JdbcTemplate(source);
+        sql.update(Site.sale("plain", SKU));
+
+        sales.transactional(SKU, () -> sql.update(Site.sale("strict", SKU)));
+        sales.locked(SKU, () -> sales.transactional(SKU, () -> sql.update(Site.sale("strict", SKU))));
+
+        assertThat(sql.queryForObject("SELECT sold FROM strict WHERE sku = ?", Long.class, SKU))
+                .isEqualTo(2);
+        TestTransaction.end();
+        assertThat(Site.shared("main").sold("strict", SKU)).isZero();
+    }
+
+    @Test
+    void stillShowsALockInsideTheApplicationsOwnTransaction(@Autowired Sales sales) {
+        assertThatThrownBy(() -> sales.inTransaction(() -> sales.locked(SKU, () -> {})))
+                .isInstanceOf(IllegalTransactionStateException.class);
+    }
+}
