@@ -62,7 +62,7 @@ class ReleasedProgramsTest {
                     MAIN_CLASS.matcher(code).results().findFirst().orElseThrow().group(1);
             List<Path> sources = List.of(Files.writeString(folder.resolve(main + ".java"), code));
 
-            JavaProgram old = JavaProgram.compile(sources, classPathOf(release), folder.resolve("old"));
+            JavaProgram old = JavaProgram.compile(sources, CurrentJars.replacedBy(release), folder.resolve("old"));
             JavaProgram.compile(sources, JavaProgram.currentClassPath(), folder.resolve("new"));
             String output = ChildProcess.run(old.command(JavaProgram.currentClassPath(), "shop." + main));
 
@@ -70,13 +70,6 @@ class ReleasedProgramsTest {
                     .isNotEmpty()
                     .allSatisfy(line -> assertThat(output.lines()).contains(line));
         }
-    }
-
-    private static List<Path> classPathOf(Release release) {
-        List<Path> classPath = new ArrayList<>(JavaProgram.currentClassPath());
-        classPath.removeAll(CurrentJars.BY_ARTIFACT.values());
-        classPath.addAll(release.jars().values());
-        return classPath;
     }
 
     private static String withExamples(Release release, Path file) throws IOException {

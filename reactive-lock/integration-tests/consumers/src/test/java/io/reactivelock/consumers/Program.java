@@ -8,6 +8,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,7 @@ final class Program {
     private final List<Path> libraries;
     private final String classPath;
     private final Map<String, String> environment = new HashMap<>();
+    private Duration patience = Duration.ofMinutes(2);
 
     private Program(String project) throws IOException {
         this.folder = UserProjects.folder(project);
@@ -57,6 +59,21 @@ final class Program {
         } else {
             JavaProgram.compile(List.of(file), JavaProgram.split(classPath), classes);
         }
+        return this;
+    }
+
+    /** Compiles Java sources that refer to each other. The keys are their file names. */
+    Program sources(Map<String, String> codes) throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (Map.Entry<String, String> code : codes.entrySet()) {
+            files.add(Files.writeString(folder.resolve(code.getKey()), code.getValue()));
+        }
+        JavaProgram.compile(files, JavaProgram.split(classPath), classes);
+        return this;
+    }
+
+    Program patience(Duration value) {
+        patience = value;
         return this;
     }
 
@@ -127,7 +144,7 @@ final class Program {
         Path output = folder.resolve("output.txt");
         Process process = start(launch, output);
         try {
-            boolean ended = process.waitFor(2, TimeUnit.MINUTES);
+            boolean ended = process.waitFor(patience.toSeconds(), TimeUnit.SECONDS);
             String text = Files.readString(output).replace("\r\n", "\n");
             if (!ended || process.exitValue() != 0) {
                 throw new AssertionError((ended ? "failed: " : "did not end: ") + folder.getFileName() + "\n" + text);
