@@ -84,6 +84,10 @@ jobs:
             minutes: 90
             run: .ci/versions MongoDB
             keep: '**/surefire-reports/'
+          - name: versions of Kubernetes
+            minutes: 90
+            run: .ci/versions Kubernetes
+            keep: '**/surefire-reports/'
           - name: versions of ZooKeeper
             minutes: 90
             run: .ci/versions ZooKeeper
