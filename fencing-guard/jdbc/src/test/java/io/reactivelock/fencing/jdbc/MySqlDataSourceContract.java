@@ -53,6 +53,25 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
     }
 
     @Test
+    void theFirstWriteOfAGuardTakesNoSnapshot() throws SQLException { // W3
+        String other = Database.resource();
+
+        blocking.runWithLock(request, lease -> {
+            try (Connection connection = fenced.getConnection()) {
+                connection.setAutoCommit(false);
+                add(connection);
+                database.execute("INSERT INTO balance VALUES ('" + other + "', 0, 0)");
+
+                assertThat(connection
+                                .createStatement()
+                                .executeQuery("SELECT 1 FROM balance WHERE resource = '" + other + "'")
+                                .next())
+                        .isTrue();
+            }
+        });
+    }
+
+    @Test
     void theCheckRejectsATransactionThatAnotherUserMayNotEnd() { // E1, E13
         assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
                     try (Connection connection = fenced.getConnection()) {
