@@ -20,6 +20,7 @@ import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfigu
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
+import reactor.util.Loggers;
 
 /**
  * The Redis client for the locks, with the settings of the application's connection factory. It is a separate bean, so
@@ -80,6 +81,9 @@ final class LockRedisClient {
     private static boolean isStaticMasterReplica(LettuceConnectionFactory factory) {
         Field configuration = ReflectionUtils.findField(LettuceConnectionFactory.class, CONFIGURATION);
         if (configuration == null) {
+            Loggers.getLogger(LockRedisClient.class)
+                    .warn("This version of Spring Data Redis hides its configuration. Make sure that it is no static"
+                            + " master-replica list, with which the locks cannot follow a failover");
             return false;
         }
         ReflectionUtils.makeAccessible(configuration);

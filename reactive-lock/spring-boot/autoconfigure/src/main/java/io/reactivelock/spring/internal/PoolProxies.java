@@ -42,7 +42,7 @@ public abstract class PoolProxies<S> extends AbstractAdvisingBeanPostProcessor {
     private final Class<S> type;
     private final String lendingMethod;
 
-    /** The object to use in the place of each source that this class has seen, and of each of its own proxies. */
+    /** The proxy of each source. */
     private final transient Map<S, S> replacements = Collections.synchronizedMap(new IdentityHashMap<>());
 
     private final transient Set<String> processed = ConcurrentHashMap.newKeySet();

@@ -30,7 +30,8 @@ final class OccupyingWaiters {
         if (waiters == 0) {
             return error;
         }
-        String reason = waiters + " callers wait for a lock inside a transaction, and each keeps a connection that the"
+        String reason = "callers wait for a lock inside a transaction (" + waiters
+                + " now), and each keeps a connection that the"
                 + " holder may need; enlarge the pool beyond the number of such callers, or take the lock before their"
                 + " transaction, or after it on another thread";
         if (error instanceof LockTimeoutException timeout && !timeout.waitTime().isZero()) {

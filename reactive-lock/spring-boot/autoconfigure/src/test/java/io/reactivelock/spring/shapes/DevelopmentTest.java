@@ -9,6 +9,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.spring.internal.PoolState;
 import java.util.Map;
 import java.util.UUID;
+import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -17,6 +18,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 
@@ -74,6 +76,22 @@ class DevelopmentTest {
                             .tryWithLock(LockRequest.of("a"), lease -> Mono.just(1))
                             .block(Site.PATIENCE))
                     .isOne();
+        }
+    }
+
+    @Test
+    void aPoolUnderJtaIsLeftAloneAndNamed() {
+        try (JdbcShop shop = new JdbcShop()) {
+            HikariDataSource pool = h2();
+            shop.start(
+                    beans -> {
+                        JdbcShop.primary(beans, () -> pool);
+                        beans.registerBean(JtaTransactionManager.class, bean -> bean.setLazyInit(true));
+                    },
+                    "reactive-lock.store=memory");
+
+            assertThat(shop.context().getBean(DataSource.class)).isSameAs(pool);
+            assertThat(Applications.pools(shop.context())).containsEntry("dataSource", PoolState.JTA);
         }
     }
 
