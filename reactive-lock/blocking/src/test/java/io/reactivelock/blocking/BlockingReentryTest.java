@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
@@ -26,7 +27,13 @@ class BlockingReentryTest {
     private static final LockRequest PLAIN = LockRequest.of("item").waitTime(Duration.ofMinutes(2));
     private static final LockRequest AGAIN = PLAIN.reentrant();
 
-    private final BlockingLockClient locks = BlockingLockClient.create(LockClient.create(InMemoryLockBackend.create()));
+    private final LockClient client = LockClient.create(InMemoryLockBackend.create());
+    private final BlockingLockClient locks = BlockingLockClient.create(client);
+
+    @AfterEach
+    void close() {
+        client.close().block(Duration.ofMinutes(2));
+    }
 
     @Test
     void aPlainRequestFailsOrSkipsAtOnce() {

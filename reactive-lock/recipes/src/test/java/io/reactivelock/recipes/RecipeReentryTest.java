@@ -8,6 +8,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -19,6 +20,11 @@ class RecipeReentryTest {
             LockRequest.of("a").waitTime(PATIENCE).reentrant();
 
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
+
+    @AfterEach
+    void close() {
+        locks.close().block(PATIENCE);
+    }
 
     @Test
     void parallelBranchesOfSeveralLocksStoreEachSale() {

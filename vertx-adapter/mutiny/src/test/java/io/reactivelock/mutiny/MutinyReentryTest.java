@@ -8,13 +8,20 @@ import io.smallrye.mutiny.Uni;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Re-entry in Mutiny, whose context carries the lease. (A15, A16) */
 class MutinyReentryTest {
+    private final MutinyLockClient locks = MutinyLockClient.create(InMemoryLockBackend.create());
+
+    @AfterEach
+    void close() {
+        locks.close().await().atMost(Duration.ofMinutes(2));
+    }
+
     @Test
     void parallelBranchesStoreEachSale() {
-        MutinyLockClient locks = MutinyLockClient.create(InMemoryLockBackend.create());
         LockRequest item =
                 LockRequest.of("item").waitTime(Duration.ofMinutes(2)).reentrant();
         AtomicInteger sold = new AtomicInteger();
