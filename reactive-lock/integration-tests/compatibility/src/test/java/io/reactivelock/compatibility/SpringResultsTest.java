@@ -9,7 +9,6 @@ import io.reactivelock.releases.Release;
 import io.reactivelock.testservers.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -49,8 +48,7 @@ class SpringResultsTest {
 
     private static List<String> results(JavaProgram program, List<Path> classPath, String name) {
         try (PostgresServer postgres = PostgresServer.start()) {
-            List<String> command = new ArrayList<>(program.command(classPath, "shop." + name));
-            command.add(postgres.r2dbcUrl());
+            ProcessBuilder command = program.command(classPath, "shop." + name, postgres.r2dbcUrl());
             return ChildProcess.run(command)
                     .lines()
                     .filter(line -> line.startsWith("result "))
