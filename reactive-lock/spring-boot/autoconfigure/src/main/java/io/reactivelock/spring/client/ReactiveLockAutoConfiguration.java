@@ -64,6 +64,7 @@ public final class ReactiveLockAutoConfiguration {
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(LockBackend.class)
     LockClient lockClient(
+            ConfigurableListableBeanFactory beans,
             ObjectProvider<LockBackend> backend,
             ObjectProvider<MissingStore> missing,
             ReactiveLockProperties properties,
@@ -73,6 +74,10 @@ public final class ReactiveLockAutoConfiguration {
                 .client()
                 .options()
                 .observer(LockObserver.all(observers.orderedStream().toArray(LockObserver[]::new)));
+        // A provider records no dependency, so the backend's own resources could close before the client.
+        for (String name : beans.getBeanNamesForType(LockBackend.class, false, false)) {
+            beans.registerDependentBean(name, "lockClient");
+        }
         LockBackend store = backend.getIfAvailable(() -> missing.getObject().backend());
         return customized(
                 LockClient.create(store, options), customizers.orderedStream().toList());
