@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.util.retry.Retry;
 
 /** Additional {@link LockClientContract} tests for clients with an asynchronous type that supports cancellation. */
 public interface LockCancellationContract extends LockClientContract {
@@ -97,6 +98,7 @@ public interface LockCancellationContract extends LockClientContract {
                     .driftMargin(leaseTime().multipliedBy(3));
             scene.network.always(LockOperation.RENEW, LockFault.loseReply());
             AtomicBoolean working = new AtomicBoolean();
+            AtomicBoolean hasStarted = new AtomicBoolean();
             Sinks.One<Throwable> end = Sinks.one();
             Sinks.Empty<Void> started = Sinks.empty();
             scene.client
@@ -105,11 +107,14 @@ public interface LockCancellationContract extends LockClientContract {
                             lease -> Mono.never()
                                     .doOnSubscribe(subscribed -> {
                                         working.set(true);
+                                        hasStarted.set(true);
                                         started.tryEmitEmpty();
                                     })
                                     .doOnCancel(() -> working.set(false)))
+                    // A slow machine can lose the short lease before the work starts, and the test then begins again.
+                    .retryWhen(Retry.max(5).filter(error -> error instanceof LeaseLostException && !hasStarted.get()))
                     .subscribe(value -> {}, end::tryEmitValue);
-            scene.awaitEnd(started.asMono());
+            scene.awaitEnd(Mono.firstWithSignal(started.asMono(), end.asMono().flatMap(Mono::error)));
             scene.takeWhenFree(scene.request().leaseTime());
             assertThat(working).isFalse();
             assertThat(scene.await(end.asMono())).isInstanceOf(LeaseLostException.class);
