@@ -150,11 +150,7 @@ class PostgresFenceTest {
         write.subscribe();
         begun.asMono().block(PATIENCE);
 
-        Mono<Long> read = guard.withLock(locks, REQUEST, lease -> {
-                    assertThat(lease.hasAdvanced(pool)).isFalse();
-                    return amount();
-                })
-                .cache();
+        Mono<Long> read = guard.withLock(locks, REQUEST, lease -> amount()).cache();
         read.subscribe();
         database.awaitBlocked("fencing_guard_advance", 1);
         commit.tryEmitEmpty();

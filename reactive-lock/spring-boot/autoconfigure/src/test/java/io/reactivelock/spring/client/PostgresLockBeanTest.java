@@ -158,13 +158,15 @@ class PostgresLockBeanTest {
                 .withPropertyValues(
                         "reactive-lock.postgresql.initialize-schema=always",
                         "reactive-lock.fencing.initialize-schema=always")
-                .run(context -> assertThat(context.getBean(FencingGuard.class)
-                                .withLock(
-                                        context.getBean(LockClient.class),
-                                        ITEM,
-                                        lease -> Mono.just(lease.hasAdvanced(context.getBean(ConnectionFactory.class))))
-                                .block(PATIENCE))
-                        .isTrue());
+                .run(context -> {
+                    // The guard's withLock would note its own advance, so the test only offers the guard to the store.
+                    FencingGuard guard = context.getBean(FencingGuard.class);
+                    Mono<Boolean> advanced = context.getBean(LockClient.class)
+                            .withLock(ITEM, lease -> Mono.just(lease.hasAdvanced(guard.fence())))
+                            .contextWrite(offer -> offer.put(guard.fence(), guard));
+
+                    assertThat(advanced.block(PATIENCE)).isTrue();
+                });
     }
 
     @ParameterizedTest(name = "in Spring: {0}")
