@@ -66,6 +66,14 @@ class LockLifecycleTest {
         final CompletableFuture<String> queued = new CompletableFuture<>();
         final CompletableFuture<Integer> connectionsAtFirstRunner = new CompletableFuture<>();
 
+        /** The warm-up leaves out an application in which no bean uses the locks. */
+        record Shop(LockClient locks) {}
+
+        @Bean
+        Shop shop(LockClient locks) {
+            return new Shop(locks);
+        }
+
         @Bean
         LockObserver waiting() {
             return new LockObserver() {
