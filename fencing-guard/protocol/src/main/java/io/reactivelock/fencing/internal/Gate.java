@@ -7,7 +7,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
-import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
@@ -15,8 +14,6 @@ import reactor.util.Loggers;
  * the last admitted request. Admission and revocation share this object's monitor. (E22)
  */
 public final class Gate {
-    private static final Logger LOG = Loggers.getLogger(Gate.class);
-
     private final String what;
     private final SqlSession<?> session;
     private final Waits waits;
@@ -118,7 +115,7 @@ public final class Gate {
     public FencingGuardException late() {
         String message = what + ": the work has ended, so its connection refuses statements; let the work's result"
                 + " wait for all of them, without a cache, a detached step or a fallback that outruns one";
-        LOG.warn("{}", message);
+        Loggers.getLogger(Gate.class).warn("{}", message);
         return new FencingGuardException(Kind.PERMANENT, message, null);
     }
 

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Test;
 import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
-/** {@code Gate} keeps its first logger, so no other test of this module may load that class. */
 class GateTest {
     @Test
     void logsALateStatementWithItsResource() { // E22
