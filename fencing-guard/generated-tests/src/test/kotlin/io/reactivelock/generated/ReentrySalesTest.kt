@@ -74,11 +74,13 @@ class ReentrySalesTest {
     @ParameterizedTest(name = "in one transaction: {0}")
     @ValueSource(booleans = [true, false])
     fun branchesWithSeveralLocksStoreEachSale(inOneTransaction: Boolean) {
-        val sale = MultiLock.of(item, "$item:till").terms(request).withLocks(locks) { held ->
+        val both = MultiLock.of(item, "$item:till").terms(request)
+        val sale = both.withLocks(locks) { held ->
             guard.advance(held.tokens()).then(sell(held.tokens().getValue(item), inOneTransaction))
         }
 
-        guard.withLock(locks, request) { Flux.range(0, BRANCHES).flatMap { sale }.count() }.block(Patience.LIMIT)
+        // The outer work holds both locks, because a lock that is not re-entered would order the branches by itself.
+        both.withLocks(locks) { Flux.range(0, BRANCHES).flatMap { sale }.count() }.block(Patience.LIMIT)
 
         assertThat(database.execute(READ)).containsExactly("$BRANCHES")
     }

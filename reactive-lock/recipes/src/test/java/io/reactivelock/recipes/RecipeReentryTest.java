@@ -29,15 +29,15 @@ class RecipeReentryTest {
     @Test
     void parallelBranchesOfSeveralLocksStoreEachSale() {
         AtomicInteger sold = new AtomicInteger();
-        Mono<Integer> sale = MultiLock.of("a", "b")
-                .terms(AGAIN)
-                .withLocks(
-                        locks,
-                        held -> Mono.fromSupplier(sold::get)
-                                .delayElement(Duration.ofMillis(1))
-                                .doOnNext(read -> sold.set(read + 1)));
+        MultiLock both = MultiLock.of("a", "b").terms(AGAIN);
+        Mono<Integer> sale = both.withLocks(
+                locks,
+                held -> Mono.fromSupplier(sold::get)
+                        .delayElement(Duration.ofMillis(1))
+                        .doOnNext(read -> sold.set(read + 1)));
 
-        locks.withLock(AGAIN, outer -> Flux.range(0, 100).flatMap(each -> sale).then())
+        // The outer work holds both locks, because a lock that is not re-entered would order the branches by itself.
+        both.withLocks(locks, outer -> Flux.range(0, 100).flatMap(each -> sale).then())
                 .block(PATIENCE);
 
         assertThat(sold).hasValue(100);
