@@ -111,7 +111,7 @@ record Report(String file, String type, double seconds, boolean emulated, List<T
     /** An aborted test has its reason in a stack trace. */
     private static String skipReason(Element skip) {
         String message = skip.getAttribute("message");
-        return (message.isBlank() ? text(skip, "no reason given") : message)
+        return (message.isBlank() ? skip.getTextContent().strip() : message)
                 .replaceFirst("^\\S+Exception:\\s+", "")
                 .lines()
                 .findFirst()
