@@ -7,6 +7,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.GuardDatabase;
@@ -14,6 +15,7 @@ import io.reactivelock.fencing.r2dbc.GuardSession;
 import io.reactivelock.fencing.r2dbc.GuardSubject;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.fencing.r2dbc.OnceSubject;
+import io.reactivelock.pgguard.internal.ClientHandle;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.vertx.VertxLockClient;
 import io.vertx.core.Future;
@@ -40,6 +42,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.assertj.core.util.introspection.FieldSupport;
 import reactor.core.publisher.Mono;
 
 /** The guard over a SQL client of Vert.x. */
@@ -353,6 +356,14 @@ record VertxFencingSubject(
         public Mono<String> text(String sql) {
             return mono(() -> connection.query(sql).execute())
                     .map(rows -> String.valueOf(rows.iterator().next().getValue(0)));
+        }
+
+        /** A connection tells its close to one handler only, and that handler belongs to the session of the guard. */
+        @Override
+        public Mono<Boolean> showsItsClose() {
+            SqlSession<?> session =
+                    FieldSupport.extraction().fieldValue("session", SqlSession.class, ClientHandle.gateOf(connection));
+            return session.isConnected().map(isOpen -> !isOpen);
         }
 
         @Override

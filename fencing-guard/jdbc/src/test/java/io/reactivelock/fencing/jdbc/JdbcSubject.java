@@ -332,6 +332,12 @@ final class JdbcSubject implements GuardSubject {
             });
         }
 
+        /** A JDBC driver reads nothing while it is idle. The guard must ask the server, so no wait is needed. */
+        @Override
+        public Mono<Boolean> showsItsClose() {
+            return Mono.just(true);
+        }
+
         @Override
         public GuardSession wrapped() {
             return new Session((Connection) watched(Connection.class, jdbc), wire, isLent);

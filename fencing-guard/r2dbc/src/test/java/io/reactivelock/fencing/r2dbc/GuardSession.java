@@ -23,6 +23,9 @@ public interface GuardSession {
         return text(sql).map(Long::valueOf);
     }
 
+    /** Tells whether a guard that now asks about the connection of its work would learn that the server closed it. */
+    Mono<Boolean> showsItsClose();
+
     /** Returns the connection behind a proxy, as a transaction manager hands it out. */
     GuardSession wrapped();
 

@@ -8,6 +8,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcBadGrammarException;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Statement;
+import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -247,6 +248,12 @@ public record R2dbcSubject(
             return Flux.defer(() -> connection.createStatement(sql).execute())
                     .concatMap(result -> result.map(row -> String.valueOf(row.get(0))))
                     .single();
+        }
+
+        @Override
+        public Mono<Boolean> showsItsClose() {
+            return Mono.defer(() -> Mono.from(connection.validate(ValidationDepth.LOCAL)))
+                    .map(isOpen -> !isOpen);
         }
 
         @Override

@@ -299,12 +299,20 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
             GuardSubject idle = guard.with(SHORT_WAIT.idleInTransactionTimeout(Duration.ofSeconds(1)));
             Mono<FencingToken> overtake =
                     guard.with(PATIENT).advance(resource, second).then(guard.highestToken(resource));
+            Function<GuardSession, Mono<Void>> work =
+                    it -> insert(it).then(Mono.defer(() -> start(overtake))).then(untilCloseShows(it));
 
-            assertFails(
-                    idle.write(resource, first, it -> insert(it).then(Mono.defer(() -> start(overtake)))),
-                    Kind.TRANSIENT,
-                    "before the commit");
+            assertFails(idle.write(resource, first, work), Kind.TRANSIENT, "before the commit");
             assertThat(written()).isZero();
+        }
+
+        /** The successor's reply can arrive first, on another event loop. A commit in that gap has an unknown outcome. */
+        private static Mono<Void> untilCloseShows(GuardSession session) {
+            return session.showsItsClose()
+                    .filter(Boolean::booleanValue)
+                    .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(10)))
+                    .timeout(PATIENCE)
+                    .then();
         }
     }
 }
