@@ -200,11 +200,13 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         return text.replace("$t", table).replace("$m", mine).replace("$o", other);
     }
 
-    void assertRejectsWrite(GuardSession session, String write) {
+    /** Asserts that the table rejects a write, and returns the message. */
+    String assertRejectsWrite(GuardSession session, String write) {
         Throwable error = failure(session.run(sql(write)));
         assertThat(guard.sqlState(error)).describedAs(String.valueOf(error)).isEqualTo(UNFENCED);
         assertThat(error).hasMessageContaining("did not pass the guard");
         await(session.close().onErrorComplete());
+        return String.valueOf(error.getMessage());
     }
 
     void assertUntouched() {
@@ -231,6 +233,60 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         @AfterEach
         void dropTable() {
             database.execute(sql("DROP TABLE IF EXISTS $t, $t_new, public.$t CASCADE"));
+        }
+
+        @ParameterizedTest
+        @ValueSource(
+                strings = {
+                    "INSERT INTO $t VALUES ('$o!', 0)",
+                    "UPDATE $t SET amount = 1",
+                    "UPDATE $t SET sku = '$o!' WHERE sku = '$m'",
+                    "UPDATE $t SET sku = '$m!' WHERE sku = '$o'",
+                    "DELETE FROM $t",
+                })
+        void namesTheLockThatIsMissing(String write) { // E17
+            GuardSession open = begin(READ_COMMITTED);
+            await(guard.check(open, "item:" + mine, token));
+
+            assertThat(assertRejectsWrite(open, write))
+                    .contains(sql("whose name is 'item:$o"))
+                    .doesNotContain(mine);
+        }
+
+        @Test
+        void offersARepairThatRunsAsItIsPrinted() { // E17
+            await(guard.advance(sql("item:$m's"), token));
+            String write = "INSERT INTO $t VALUES ('$m''s', 7)";
+            String message = assertRejectsWrite(connect(guard), write);
+
+            GuardSession repair = begin(READ_COMMITTED);
+            await(repair.run(message.substring(message.indexOf("SELECT"), message.indexOf("; if that"))));
+            await(repair.run(sql(write)).then(repair.commit()));
+
+            assertThat(amount(mine + "''s")).isEqualTo(7);
+        }
+
+        @ParameterizedTest
+        @ValueSource(
+                strings = {
+                    "REVOKE SELECT ON $t FROM $t",
+                    "ALTER TABLE $t ENABLE ROW LEVEL SECURITY; CREATE POLICY blind ON $t FOR DELETE USING (true)",
+                })
+        void showsNoValueToARoleThatMayNotReadTheRow(String restriction) { // E17
+            database.execute(sql("CREATE ROLE $t; GRANT USAGE ON SCHEMA " + database.schema() + " TO $t"));
+            database.execute(sql("GRANT SELECT, DELETE ON $t, fencing_guard TO $t; " + restriction));
+
+            assertThat(assertRejectsWrite(connect(opened(database, Map.of("role", table))), "DELETE FROM $t"))
+                    .contains("whose name is the result of 'item:' || sku")
+                    .doesNotContain(mine, other);
+            database.execute(sql("DROP OWNED BY $t; DROP ROLE $t"));
+        }
+
+        @Test
+        void keepsAHugeValueOutOfTheMessage() { // E17
+            assertThat(assertRejectsWrite(connect(guard), "INSERT INTO $t VALUES (repeat('x', 10000), 0)"))
+                    .contains("whose name is the result of")
+                    .hasSizeLessThan(1000);
         }
 
         @Test
@@ -408,7 +464,8 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
             await(guard.enforce(table + "_whole", expression("item:")));
             database.execute(sql("CREATE TABLE $t_high PARTITION OF $t_whole FOR VALUES FROM (10) TO (20)"));
 
-            assertRejectsWrite(connect(guard), "INSERT INTO $t_whole VALUES (1, '$m')");
+            assertThat(assertRejectsWrite(connect(guard), "INSERT INTO $t_whole VALUES (1, '$m')"))
+                    .contains(sql("whose name is 'item:$m'."));
             assertRejectsWrite(connect(guard), "INSERT INTO $t_low (id, sku) VALUES (1, '$m')");
             assertRejectsWrite(connect(guard), "INSERT INTO $t_high (id, sku) VALUES (11, '$m')");
             assertRejectsWrite(connect(guard), "TRUNCATE $t_whole");
