@@ -220,10 +220,9 @@ class JdbcTransactionsTest {
         sales.locked(sku, shop.sale("strict", sku));
         String refusal = String.valueOf(
                 catchThrowable(() -> site.execute(Site.sale("strict", sku))).getMessage());
-        String check = refusal.substring(refusal.indexOf("SELECT"), refusal.indexOf("name$$") + "name$$".length());
+        String check = refusal.substring(refusal.indexOf("SELECT"), refusal.indexOf("; if that"));
 
-        site.execute("BEGIN; " + check.replace("the lock name", "item:" + sku) + "; " + Site.sale("strict", sku)
-                + "; COMMIT");
+        site.execute("BEGIN; " + check + "; " + Site.sale("strict", sku) + "; COMMIT");
 
         assertThat(site.sold("strict", sku)).isEqualTo(2);
         assertThatThrownBy(() -> site.execute("TRUNCATE fencing_guard"))
