@@ -9,7 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
-import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Measurements of this JVM's heap after garbage collection. */
 public final class Heap {
@@ -23,9 +24,11 @@ public final class Heap {
 
     /** Returns the heap usage in bytes once it stops falling. Closed clients free their memory gradually. */
     public static long used() {
-        return Objects.requireNonNull(Flux.interval(Duration.ZERO, BETWEEN_LOOKS)
-                .onBackpressureDrop()
+        // Held leases must be renewed meanwhile. A pause therefore follows even a slow collection, and no collection
+        // occupies a thread of the clients' timers.
+        return Objects.requireNonNull(Mono.delay(BETWEEN_LOOKS, Schedulers.boundedElastic())
                 .map(tick -> collected())
+                .repeat()
                 .buffer(LOOKS, 1)
                 .takeUntil(looks -> looks.get(0) - looks.get(LOOKS - 1) < SETTLED)
                 .map(looks -> looks.get(LOOKS - 1))
