@@ -73,6 +73,16 @@ class ReleasedFunctionsTest {
                     .forEach(function -> bodies.put(
                             function.group(1), function.group(3).replaceAll("--.*|RAISE EXCEPTION '[^']*'|\\s", "")));
         }
+        bodies.computeIfPresent("fencing_guard_unfenced", (name, body) -> errorOf(body));
         return bodies;
+    }
+
+    /**
+     * Returns the code and hint with which an enforced table rejects a write. That function must keep its name, by
+     * which a released lift finds the triggers. It cannot return, so all before its one error only composes the message.
+     */
+    private static String errorOf(String body) {
+        assertThat(body).doesNotContainIgnoringCase("RETURN").containsOnlyOnce("USINGERRCODE");
+        return body.substring(body.indexOf("USINGERRCODE"));
     }
 }
