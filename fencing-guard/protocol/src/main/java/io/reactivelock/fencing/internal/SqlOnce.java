@@ -16,7 +16,7 @@ import reactor.core.publisher.Mono;
  * @param <C> the driver's type of a connection
  */
 public final class SqlOnce<C> {
-    /** The number of ids that one transaction deletes. */
+    /** The number of ids that one transaction deletes. A small batch keeps their rows locked only briefly. */
     private static final int BATCH = 1_000;
 
     /** How often a waiting attempt starts again because another one came first. Each time, an attempt has failed. */

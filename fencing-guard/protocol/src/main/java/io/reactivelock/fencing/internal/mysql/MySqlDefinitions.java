@@ -15,7 +15,12 @@ import java.util.function.Function;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The DDL of the guard for MySQL: its schema, the triggers of enforced tables, and the columns of row fences. */
+/**
+ * The DDL of the guard for MySQL: its schema, the triggers of enforced tables, and the columns of row fences.
+ *
+ * <p>Each DDL statement commits by itself, so no transaction can undo a call that stops halfway. A call therefore reads
+ * the catalogue and sends only the missing statements, and its repeat completes the rest.
+ */
 final class MySqlDefinitions {
     private final CallRunner<?> runner;
     private final MySqlErrors errors;
@@ -55,6 +60,10 @@ final class MySqlDefinitions {
         return runner.ask(what, link -> verify(link, what).then(definers.verify(link, what)));
     }
 
+    /**
+     * Evaluates the expression first, because the server accepts a trigger with a wrong one, which would fail every
+     * write. Reads the triggers again at the end, because the server's "already exists" may refer to another table.
+     */
     Mono<Void> enforce(String name, String expression) {
         MySqlTable table = MySqlTable.parse(name);
         String probe = MySqlTriggers.probe(table, expression);
@@ -113,7 +122,10 @@ final class MySqlDefinitions {
                         .flatMap(columns -> run(link, MySqlRowFence.addColumns(what, table, columns))));
     }
 
-    /** Runs DDL on a user's table. It waits for the table up to the lock timeout. */
+    /**
+     * Runs DDL on a user's table. It waits for the table only up to the lock timeout, because the application's
+     * statements queue behind waiting DDL.
+     */
     private Mono<Void> alter(String what, Function<Link<?>, Mono<Void>> statements) {
         return runner.committed(
                 what,

@@ -17,7 +17,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The operation ids in MySQL's {@code fencing_guard_operation}. */
+/**
+ * The operation ids in MySQL's {@code fencing_guard_operation}. An attempt inserts its id in the transaction of its
+ * work, so both commit or neither does. The key makes a second insert wait for that transaction, and a duplicate key
+ * therefore proves that the work has committed.
+ */
 record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Operations {
     @Override
     public Function<String, Operation> of(String consumer, Duration maxWait) {
@@ -68,6 +72,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
             });
         }
 
+        /** Outside strict mode, the server cuts a long result without an error, so a query looks for that. */
         @Override
         public Mono<?> store(Link<?> link, String result, int maxResult) {
             FenceCall call = MySqlOperationSql.remember(consumer, id, result, maxResult);

@@ -35,7 +35,13 @@ import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The guard that sends the calls of {@link PostgresFence}. */
+/**
+ * The guard that sends the calls of {@link PostgresFence}.
+ *
+ * <p>The server compares each token, because the client can pause between a comparison of its own and the write. A
+ * check locks the fence's row until its transaction ends. The next holder's advance must wait for that row, so the
+ * checked transaction either commits before that holder reads, or not at all. (E1)
+ */
 final class PostgresFences implements Fences {
     /** Begins a transaction of the guard, whatever defaults an application has given its session. */
     static final String OWN_BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE";
@@ -241,7 +247,10 @@ final class PostgresFences implements Fences {
         return ofFence(check, dialect.begin(transaction.link(), holder.limited(check)));
     }
 
-    /** Sends keep-alives while the server reports a checked transaction. */
+    /**
+     * Sends keep-alives while the server reports a checked transaction. The idle timeout that ends the transaction of a
+     * paused holder would otherwise end that of a live holder too, whose work waits for another service.
+     */
     private Disposable keepAlive(KeepAlive holder, Link<?> link) {
         return holder.start(firstLook, link.session(), HolderSilence.SIGN, Reply::isTrue);
     }

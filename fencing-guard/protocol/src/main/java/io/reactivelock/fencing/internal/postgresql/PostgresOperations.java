@@ -19,7 +19,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The operation ids in PostgreSQL's {@code fencing_guard_operation}. */
+/**
+ * The operation ids in PostgreSQL's {@code fencing_guard_operation}. An attempt stores its id in the transaction of its
+ * work, so both commit or neither does. A second attempt waits for that transaction, because only its end shows whether
+ * the work is done.
+ */
 record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) implements Operations {
     /** Keeps a pipelined statement from committing by itself, if the transaction has not begun or has ended. */
     private static final String IF_OPEN =
@@ -53,6 +57,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
             return started(link.row(once));
         }
 
+        /** Sends the id behind BEGIN without a wait, which saves a round trip. {@link #IF_OPEN} makes that safe. */
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
             return started(Link.pipeline(
@@ -72,6 +77,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
             return link.send(call).onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e));
         }
 
+        /** The result can travel with the commit, because PostgreSQL commits nothing after a failed statement. */
         @Override
         public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
             OperationLimits.requireResult(result, maxResult);

@@ -8,11 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The effects of an application's text on PostgreSQL, as far as that text shows them. */
+/**
+ * The effects of an application's text on PostgreSQL, as far as that text shows them. An unknown statement counts as a
+ * write, because a needless check only costs time, while a missing one would let a stale holder commit.
+ */
 final class PostgresStatements {
 
     private static final int FLAGS = Pattern.CASE_INSENSITIVE | Pattern.DOTALL;
 
+    /** The server rejects these inside a transaction, so the guard cannot wrap them in one as it wraps a write. */
     private static final Pattern NOT_IN_TRANSACTION = Pattern.compile(
             "\\s*+(?:vacuum|cluster|reindex|(?:commit|rollback)\\s++prepared"
                     + "|(?:create|drop|alter)\\s++(?:database|tablespace|subscription|system)"
@@ -82,6 +86,7 @@ final class PostgresStatements {
                 }
                 yield StatementText.continuesWith(statement, SCHEMA) ? StatementKind.SCHEMA : StatementKind.SETTING;
             }
+            // PREPARE TRANSACTION takes the transaction from its session, so it is the last chance for a check.
             case "prepare" -> isOfTransaction ? StatementKind.COMMIT : StatementKind.READ;
             case "reset",
                     "show",
@@ -95,8 +100,10 @@ final class PostgresStatements {
                     "checkpoint" -> StatementKind.SETTING;
             case "savepoint", "fetch", "move" -> StatementKind.READ;
             case "select", "with", "values", "table", "declare" -> StatementText.ofQuery(statement);
+            // With ANALYZE, the server runs the statement that it explains.
             case "explain" ->
                 ANALYZE.matcher(statement).find() ? StatementKind.WRITE : StatementText.ofQuery(statement);
+            // In auto-commit, a procedure or a block can commit and go on, so one transaction cannot enclose it.
             case "call", "do" -> StatementKind.PROCEDURE;
             default -> StatementKind.WRITE;
         };
