@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -560,6 +561,31 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
         @Override
         String expression(String prefix) {
             return "CONCAT('" + prefix + "', sku)";
+        }
+
+        @Test
+        void namesTheMissingLockByItsExpression() { // E17
+            String write = "DELETE FROM $t WHERE sku = '$o'";
+
+            assertThat(assertRejectsWrite(connect(guard), write))
+                    .contains("write under the lock CONCAT('item:', sku)")
+                    .doesNotContain(other);
+            assertThat(failure(guard.update("item:" + mine, token, sql(write))).getMessage())
+                    .containsOnlyOnce("write under the lock");
+        }
+
+        /** The first prefix fills the 128 characters of a message, and the second is one character longer. */
+        @ParameterizedTest
+        @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+                abcdefghijklmnopqrstuvw:  | CONCAT('abcdefghijklmnopqrstuvw:', sku)
+                abcdefghijklmnopqrstuvwx: | of that row
+                a\\\\b:                     | of that row
+                größe:                    | of that row
+                """)
+        void leavesOutAnExpressionThatDoesNotFitIntoTheMessage(String prefix, String lock) { // E17
+            await(owner().enforce(table, expression(prefix)));
+
+            assertThat(assertRejectsWrite(connect(guard), "DELETE FROM $t")).contains("write under the lock " + lock);
         }
 
         @Test

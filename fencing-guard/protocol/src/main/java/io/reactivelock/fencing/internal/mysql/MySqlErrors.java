@@ -36,6 +36,9 @@ public final class MySqlErrors {
     /** The number with which an enforced table rejects a write. */
     public static final int UNGUARDED = 31105;
 
+    /** The remedy for that rejection. The triggers of an earlier release do not name it. */
+    static final String WRITE_UNDER_THE_LOCK = "write under the lock";
+
     private static final int STALE = 31101;
     private static final int LOCK_TIMEOUT = 1205;
     private static final Pattern HIGHEST = Pattern.compile("the token is stale, the highest is (\\d+)");
@@ -248,6 +251,12 @@ public final class MySqlErrors {
         return number == LOCK_TIMEOUT || number == 3572 || number == UNGUARDED;
     }
 
+    private static String withRemedy(String message) {
+        return message.contains(WRITE_UNDER_THE_LOCK)
+                ? message
+                : message + "; " + WRITE_UNDER_THE_LOCK + " of that row";
+    }
+
     private int numberOrCause(Throwable error) {
         Throwable cause = error.getCause();
         return numbers.applyAsInt(error instanceof FencingException && cause != null ? cause : error);
@@ -266,8 +275,7 @@ public final class MySqlErrors {
             case EXHAUSTED, PERMANENT ->
                 switch (number) {
                     case 31102, 31108 -> failed(what, Kind.PERMANENT, message, cause); // no advance, too high a token
-                    case UNGUARDED ->
-                        failed(what, Kind.PERMANENT, message + "; write under the lock of that row's resource", cause);
+                    case UNGUARDED -> failed(what, Kind.PERMANENT, withRemedy(message), cause);
                     case 31103 -> FenceErrors.autoCommit(what);
                     case 31104, 1021 -> failed(what, Kind.TRANSIENT, message, cause); // an old snapshot, a full disk
                     case 1146, 1305 -> missing(what, message, cause); // no such table, procedure or savepoint

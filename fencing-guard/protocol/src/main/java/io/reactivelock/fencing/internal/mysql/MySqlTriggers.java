@@ -30,6 +30,11 @@ final class MySqlTriggers {
     private static final int MAX_EXPRESSION = 10_000;
     private static final String PREFIX = "fencing_guard_enforce_";
 
+    private static final String REJECTION = "the table is enforced, and this transaction did not pass the guard; ";
+
+    /** MySQL raises another error for a longer message. A backslash or a wider character depends on the session. */
+    private static final Pattern FITS_A_SIGNAL = Pattern.compile("[ -~&&[^\\\\]]{1,128}");
+
     /** Replies with the tables whose triggers know no entries, as far as the user may see them in this database. */
     static final String RELEASED =
             "SELECT DISTINCT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
@@ -185,8 +190,17 @@ final class MySqlTriggers {
                 + " WHERE resource = fencing_guard_resource AND check_id = @fencing_guard_check"
                 + " AND check_session = CONNECTION_ID(); END IF; END IF;"
                 + " IF fencing_guard_passed = 0 THEN SIGNAL SQLSTATE 'FG005' SET MYSQL_ERRNO = " + MySqlErrors.UNGUARDED
-                + ", MESSAGE_TEXT = 'the table is enforced, and this transaction did not pass the guard for the row';"
-                + " END IF; ";
+                + ", MESSAGE_TEXT = '" + rejection(expression).replace("'", "''") + "'; END IF; ";
+    }
+
+    /**
+     * Names the lock by its expression. The name itself is made of the row's values, and a trigger has the rights of
+     * its definer, so it cannot tell whether the writer may read them.
+     */
+    private static String rejection(String expression) {
+        String start = REJECTION + MySqlErrors.WRITE_UNDER_THE_LOCK;
+        String named = start + " " + expression;
+        return FITS_A_SIGNAL.matcher(named).matches() ? named : start + " of that row";
     }
 
     private static String asText(String expression) {
