@@ -37,8 +37,8 @@ import reactor.util.Loggers;
  * --------------------------------------------------  --------------------------------------------------------
  * has a session that works                            asks again in four seconds
  * waits for the client, or has no such session        resets the socket at the third answer, and ends the session
- * is a node of a cluster, and has no such session     resets the socket after a lease time
- * does not answer                                     resets the socket after a lease time, or soon after a loss
+ * is a node of a cluster, and has no such session     resets the socket after the lease's remaining time
+ * does not answer                                     resets the socket after that time, or soon after a loss
  * cannot be asked, as behind an exhausted pool        warns, and goes on asking
  * </pre>
  */
