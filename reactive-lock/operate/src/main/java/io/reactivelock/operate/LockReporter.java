@@ -107,7 +107,12 @@ public final class LockReporter implements LockObserver, FencingGuardObserver {
     public void refused(StaleTokenException refusal) {
         if (isDue(nextRefusal, REFUSAL_INTERVAL)) {
             notes.refused(refusal, info)
-                    .subscribe(null, failure -> LOG.warn("a rejected write was not noted for operators", failure));
+                    .subscribe(
+                            null,
+                            failure -> LOG.warn(
+                                    "resource '" + refusal.resource()
+                                            + "': a rejected write was not noted for operators; check the lock store",
+                                    failure));
         }
     }
 

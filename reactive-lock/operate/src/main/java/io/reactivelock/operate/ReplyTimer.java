@@ -13,7 +13,7 @@ record ReplyTimer(Scheduler scheduler, Duration timeout) {
         Mono<T> silence = Mono.error(() -> new LockBackendException(
                 name,
                 LockBackendException.Kind.UNKNOWN,
-                "the store did not reply within " + Texts.duration(timeout),
+                "the store did not reply within " + Texts.duration(timeout) + "; check the server and the network",
                 null));
         return request.timeout(timeout, silence, scheduler).onErrorStop(); // G11
     }

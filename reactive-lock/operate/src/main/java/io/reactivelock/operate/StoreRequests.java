@@ -43,21 +43,22 @@ record StoreRequests(LockDirectory directory, @Nullable FencingGuard guard, Repl
     }
 
     Mono<FencingToken> fence(String resource) {
-        return guard == null ? Mono.empty() : limited(guard, guard.highestToken(resource));
+        return guard == null ? Mono.empty() : limited(guard, resource, guard.highestToken(resource));
     }
 
     /** Returns whether the resource has a fence, which then rejects the token. */
     Mono<Boolean> fenceOff(String resource, long token) {
         return guard == null
                 ? Mono.just(false)
-                : limited(guard, guard.fenceOff(resource, token)).single();
+                : limited(guard, resource, guard.fenceOff(resource, token)).single();
     }
 
-    private <T> Mono<T> limited(FencingGuard guard, Mono<T> request) {
+    private <T> Mono<T> limited(FencingGuard guard, String resource, Mono<T> request) {
         Duration limit = timer.timeout().plus(guard.options().lockTimeout());
         Mono<T> silence = Mono.error(() -> new FencingGuardException(
                 FencingGuardException.Kind.UNKNOWN,
-                "the guard's storage did not reply within " + Texts.duration(limit),
+                "resource '" + resource + "': the guard's storage did not reply within " + Texts.duration(limit)
+                        + "; check that server and the network",
                 null));
         return request.timeout(limit, silence, timer.scheduler()).onErrorStop(); // G11
     }

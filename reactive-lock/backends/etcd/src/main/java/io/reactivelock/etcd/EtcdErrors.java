@@ -29,7 +29,11 @@ final class EtcdErrors {
                                 "cannot reach an etcd member that has a leader"
                                         + "; check the endpoints, and that a majority runs",
                                 error)
-                        : failed(what, Kind.UNKNOWN, "the outcome of the request to etcd is unknown", error);
+                        : failed(
+                                what,
+                                Kind.UNKNOWN,
+                                "the outcome of the request to etcd is unknown; check the server, and try again",
+                                error);
             case DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL ->
                 failed(what, Kind.UNKNOWN, "no reply from etcd; check the server and the network", error);
             // etcd applies the transaction that crosses its quota, and gRPC drops a reply that is too large. (A12)

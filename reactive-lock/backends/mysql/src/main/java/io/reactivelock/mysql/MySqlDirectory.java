@@ -78,7 +78,7 @@ final class MySqlDirectory implements LockDirectory, LockListing {
         return new LockBackendException(
                 name,
                 LockBackendException.Kind.TRANSIENT,
-                "an earlier revocation of this holder has not ended yet",
+                "an earlier revocation of this holder has not ended yet; revoke the lock again",
                 null);
     }
 

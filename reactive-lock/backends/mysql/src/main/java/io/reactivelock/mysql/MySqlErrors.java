@@ -62,7 +62,7 @@ final class MySqlErrors {
                 what,
                 Kind.TRANSIENT,
                 "no connection to MySQL within " + Texts.duration(within)
-                        + "; the pool is exhausted, or the server does not answer",
+                        + "; the pool is exhausted, or the server does not answer; enlarge the pool, or check the server",
                 null);
     }
 
@@ -81,7 +81,12 @@ final class MySqlErrors {
             case UNKNOWN -> failed(what, Kind.UNKNOWN, "no reply from MySQL; check the server and the network", error);
             case CLOSED_IDLE -> failed(what, Kind.TRANSIENT, "the connection was closed; try again", error);
             case INTERRUPTED -> failed(what, Kind.UNKNOWN, "the statement was interrupted; try again", error);
-            case EXHAUSTED -> failed(what, Kind.UNKNOWN, "the MySQL server is out of memory or space", error);
+            case EXHAUSTED ->
+                failed(
+                        what,
+                        Kind.UNKNOWN,
+                        "the MySQL server is out of memory or space; free some, and try again",
+                        error);
             case FOREIGN_TRANSACTION -> failed(what, Kind.TRANSIENT, FOREIGN_HINT, error);
             case NOT_PRIMARY ->
                 failed(
@@ -130,7 +135,8 @@ final class MySqlErrors {
     }
 
     static LockBackendException noRow(String what) {
-        return new LockBackendException(what, Kind.UNKNOWN, "the reply of MySQL ended without a result", null);
+        return new LockBackendException(
+                what, Kind.UNKNOWN, "the reply of MySQL ended without a result; check the server, and try again", null);
     }
 
     private static LockBackendException failed(String what, Kind kind, String hint, Throwable error) {

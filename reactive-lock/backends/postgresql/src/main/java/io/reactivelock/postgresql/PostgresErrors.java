@@ -56,7 +56,7 @@ final class PostgresErrors {
         return switch (state == null ? "" : state.substring(0, 2)) {
             case "08" -> "; check the address and that the server is running";
             case "28" -> "; check the user and the password";
-            case "3D" -> "; the database does not exist";
+            case "3D" -> "; the database does not exist, so create it or correct its name";
             default -> "";
         };
     }
@@ -66,7 +66,7 @@ final class PostgresErrors {
                 what,
                 Kind.TRANSIENT,
                 "no connection to PostgreSQL within " + Texts.duration(within)
-                        + "; the pool is exhausted, or the server does not answer",
+                        + "; the pool is exhausted, or the server does not answer; enlarge the pool, or check the server",
                 null);
     }
 
@@ -98,7 +98,12 @@ final class PostgresErrors {
                         Kind.TRANSIENT,
                         "the statement timed out or conflicted with another session; try again",
                         error);
-            case "40003" -> failed(what, Kind.UNKNOWN, "the outcome of the statement is unknown", error);
+            case "40003" ->
+                failed(
+                        what,
+                        Kind.UNKNOWN,
+                        "the outcome of the statement is unknown; check the server, and try again",
+                        error);
             case READ_ONLY ->
                 failed(
                         what,
@@ -154,7 +159,11 @@ final class PostgresErrors {
     static LockBackendException ofRevoking(String what, LockBackendException error) {
         Throwable cause = error.getCause();
         return cause != null && "23505".equals(state(cause))
-                ? failed(what, Kind.TRANSIENT, "an earlier revocation of this holder has not ended yet", cause)
+                ? failed(
+                        what,
+                        Kind.TRANSIENT,
+                        "an earlier revocation of this holder has not ended yet; revoke the lock again",
+                        cause)
                 : error;
     }
 

@@ -195,7 +195,7 @@ final class RedisErrors {
             case "WRONGPASS" -> new Outcome(Kind.PERMANENT, "Redis refused the user or the password of the Redis URI");
             case "NOPERM" -> new Outcome(Kind.PERMANENT, missingPermission(message));
             case "ERR", "" -> ofText(message);
-            default -> new Outcome(Kind.UNKNOWN, "Redis failed");
+            default -> new Outcome(Kind.UNKNOWN, "Redis failed; see the server's log");
         };
     }
 
@@ -206,7 +206,7 @@ final class RedisErrors {
      */
     private static Outcome ofText(String message) {
         if (message.contains("SCRIPT KILL")) {
-            return new Outcome(Kind.TRANSIENT, "the script was killed before it had written");
+            return new Outcome(Kind.TRANSIENT, "the script was killed before it had written; try again");
         }
         if (message.contains("replica instances")) {
             return new Outcome(Kind.TRANSIENT, REPLICA);

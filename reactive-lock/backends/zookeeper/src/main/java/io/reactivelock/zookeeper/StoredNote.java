@@ -27,7 +27,10 @@ record StoredNote(long token, long since, long keptMillis, String words, long wr
                     data.stat().getVersion());
         } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
             throw new LockBackendException(
-                    path.name(), Kind.PERMANENT, "the node " + path.node() + " does not contain a valid note", e);
+                    path.name(),
+                    Kind.PERMANENT,
+                    "the node " + path.node() + " does not contain a valid note; delete that node",
+                    e);
         }
     }
 

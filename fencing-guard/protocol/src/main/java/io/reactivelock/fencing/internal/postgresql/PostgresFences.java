@@ -142,7 +142,12 @@ final class PostgresFences implements Fences {
     public void endStuckHolder(String resource, FencingToken token, FencingGuardException error) {
         if (errors.isLockTimeout(error)) {
             committed(OperatorCalls.endStuck(resource, token))
-                    .subscribe(null, e -> LOG.warn("Could not look for a holder that blocks its successor", e));
+                    .subscribe(
+                            null,
+                            e -> LOG.warn(
+                                    "Could not look for a holder that blocks its successor on resource '" + resource
+                                            + "'; end that holder's session if it stays",
+                                    e));
         }
     }
 

@@ -66,9 +66,10 @@ final class FencedRepositories implements BeanPostProcessor {
         boolean isMySql = R2dbcPool.isMySql(client.getConnectionFactory());
         return beans.getBeanProvider(R2dbcFencingGuard.class).stream()
                 .min(Comparator.comparing(guard -> isForMySql(guard) != isMySql))
-                .orElseThrow(() -> new IllegalStateException(
-                        information.getRepositoryInterface().getName()
-                                + " is @Fenced, which needs a bean of type R2dbcFencingGuard"));
+                .orElseThrow(
+                        () -> new IllegalStateException(
+                                information.getRepositoryInterface().getName()
+                                        + " is @Fenced, which needs a bean of type R2dbcFencingGuard; define one, or remove @Fenced"));
     }
 
     private static boolean isForMySql(R2dbcFencingGuard guard) {

@@ -95,8 +95,8 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle, LockUse.Me
     private void enrol(Method method) {
         try {
             if (!ResultType.mayBeEmpty(method)) {
-                throw new IllegalArgumentException(
-                        "a skipped call completes empty, but its return type cannot be empty");
+                throw new IllegalArgumentException("a skipped call completes empty, but its return type cannot be empty"
+                        + "; use one that can, such as Mono or Optional");
             }
         } catch (IllegalArgumentException e) {
             throw new IllegalStateException(

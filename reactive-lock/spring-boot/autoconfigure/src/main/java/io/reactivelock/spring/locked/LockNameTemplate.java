@@ -131,7 +131,8 @@ final class LockNameTemplate {
             throw new IllegalArgumentException(where(part) + "cannot be computed: " + TOO_DEEP);
         }
         if (value == null) {
-            throw new IllegalArgumentException(where(part) + "is null");
+            throw new IllegalArgumentException(
+                    where(part) + "is null; pass a value, or give the expression a default with ?:");
         }
         return value;
     }

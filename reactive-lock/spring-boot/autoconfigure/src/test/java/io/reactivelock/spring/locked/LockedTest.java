@@ -493,7 +493,8 @@ class LockedTest {
             assertThat(block(daily)).isEqualTo("day:2");
             assertThatThrownBy(() -> block(store.buy(nullString())))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessage("#{#id} in the lock name 'item:#{#id}' is null");
+                    .hasMessage(
+                            "#{#id} in the lock name 'item:#{#id}' is null; pass a value, or give the expression a default with ?:");
             assertThatThrownBy(() -> block(store.buy("a\nb")))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("control characters");
