@@ -64,7 +64,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Test helpers for other modules: results, BlockHound, native image hints and a scheduler. -->
+            <!-- Test helpers for other modules: results, BlockHound, isolation, native image hints and a scheduler. -->
             <id>shared-by-tests</id>
             <phase>${test-jar.phase}</phase>
             <goals>
@@ -74,6 +74,7 @@
               <includes>
                 <include>io/reactivelock/Answers*</include>
                 <include>io/reactivelock/BlockingCanary*</include>
+                <include>io/reactivelock/ChangesJvm*</include>
                 <include>io/reactivelock/NativeImageHints*</include>
                 <include>io/reactivelock/ShortLocks*</include>
                 <include>io/reactivelock/internal/InlineScheduler*</include>
