@@ -60,10 +60,14 @@ public final class EtcdServer implements AutoCloseable {
      */
     public static synchronized EtcdServer shared() {
         if (shared == null) {
-            shared = findOrStart();
+            shared = ReplyDelay.isSet() ? findOrStart().delayed() : findOrStart();
             System.out.println("Tests use " + shared.description());
         }
         return shared;
+    }
+
+    private EtcdServer delayed() {
+        return new EtcdServer(ReplyDelay.before(uri, DEFAULT_PORT), ReplyDelay.describe(description), embedded);
     }
 
     private static EtcdServer findOrStart() {

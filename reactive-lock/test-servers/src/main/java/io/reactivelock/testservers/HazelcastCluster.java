@@ -57,7 +57,14 @@ public final class HazelcastCluster implements AutoCloseable {
             shared = ServerAddress.named(PROPERTY, VARIABLE)
                     .map(named -> new HazelcastCluster(Config.DEFAULT_CLUSTER_NAME, List.of(named), List.of()))
                     .orElseGet(() -> start(CP_MEMBERS));
-            System.out.println("Tests use Hazelcast, " + String.join(", ", shared.addresses));
+            String description = "Hazelcast, " + String.join(", ", shared.addresses);
+            if (ReplyDelay.isSet()) {
+                List<String> proxies =
+                        shared.addresses.stream().map(ReplyDelay::before).toList();
+                shared = new HazelcastCluster(shared.name, proxies, shared.members);
+                description = ReplyDelay.describe(description);
+            }
+            System.out.println("Tests use " + description);
         }
         return shared;
     }
@@ -135,7 +142,7 @@ public final class HazelcastCluster implements AutoCloseable {
                 .setProperty("hazelcast.client.statistics.enabled", "false");
         config.getNetworkConfig().setAddresses(addresses.length == 0 ? this.addresses : List.of(addresses));
         // smart routing would bypass a proxy and connect directly to the members
-        config.getNetworkConfig().setSmartRouting(addresses.length == 0);
+        config.getNetworkConfig().setSmartRouting(addresses.length == 0 && !ReplyDelay.isSet());
         HazelcastInstance client = HazelcastClient.newHazelcastClient(config);
         clients.add(client);
         return client;

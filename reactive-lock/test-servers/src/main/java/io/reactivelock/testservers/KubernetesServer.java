@@ -40,6 +40,10 @@ public final class KubernetesServer implements AutoCloseable {
 
     private final EmbeddedEtcd etcd;
     private final int port;
+
+    /** The port that tests get, which is that of a proxy if the replies are delayed. */
+    private volatile int offeredPort;
+
     private final Path directory;
     private final String token = UUID.randomUUID().toString();
     private final ServerProcess process;
@@ -48,6 +52,7 @@ public final class KubernetesServer implements AutoCloseable {
     private KubernetesServer(EmbeddedEtcd etcd, int port) throws IOException {
         this.etcd = etcd;
         this.port = port;
+        this.offeredPort = port;
         directory = Files.createTempDirectory("reactive-lock-kubernetes-");
         Files.writeString(tokenFile(), token);
         Files.writeString(directory.resolve("users.csv"), token + ",admin,admin,system:masters\n");
@@ -87,7 +92,12 @@ public final class KubernetesServer implements AutoCloseable {
     public static synchronized KubernetesServer shared() {
         if (shared == null) {
             shared = start();
-            System.out.println("Tests use " + EXECUTABLE.command() + " at " + shared.url());
+            String description = EXECUTABLE.command() + " at " + shared.url();
+            if (ReplyDelay.isSet()) {
+                shared.offeredPort = ReplyDelay.before(HOST, shared.port).port();
+                description = ReplyDelay.describe(description);
+            }
+            System.out.println("Tests use " + description);
         }
         return shared;
     }
@@ -115,12 +125,12 @@ public final class KubernetesServer implements AutoCloseable {
 
     /** {@return the address, such as {@code https://127.0.0.1:6443}} */
     public String url() {
-        return "https://" + HOST + ":" + port;
+        return "https://" + HOST + ":" + offeredPort;
     }
 
     /** {@return the port on loopback} */
     public int port() {
-        return port;
+        return offeredPort;
     }
 
     /** {@return the PEM file with the certificate that a client must trust} */
@@ -160,7 +170,7 @@ public final class KubernetesServer implements AutoCloseable {
     }
 
     private HttpResponse<String> exchange(String method, String path, String body) throws IOException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(url() + path))
+        HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + HOST + ":" + port + path))
                 .timeout(PATIENCE)
                 .header("Authorization", "Bearer " + token)
                 .header("Content-Type", method.equals("PATCH") ? "application/merge-patch+json" : "application/yaml")

@@ -1,5 +1,6 @@
 package io.reactivelock.testservers;
 
+import com.mongodb.ConnectionString;
 import de.bwaldvogel.mongo.backend.memory.MemoryBackend;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +43,19 @@ public final class MongoServer implements AutoCloseable {
             shared = ServerAddress.named(PROPERTY, VARIABLE)
                     .map(named -> new MongoServer(named, "MongoDB, as named", () -> {}))
                     .orElseGet(MongoServer::start);
+            if (ReplyDelay.isSet()) {
+                shared = shared.delayed();
+            }
             System.out.println("Tests use " + shared.description());
         }
         return shared;
+    }
+
+    /** The connection is direct, because the driver would otherwise learn the member's own address and use that. */
+    private MongoServer delayed() {
+        String proxy = ReplyDelay.before(
+                new ConnectionString(connectionString).getHosts().get(0));
+        return new MongoServer("mongodb://" + proxy + "/?directConnection=true", ReplyDelay.describe(kind), close);
     }
 
     /** {@return a new dedicated server on a free loopback port} It stops when it is closed. */

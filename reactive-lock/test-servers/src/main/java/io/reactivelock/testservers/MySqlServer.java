@@ -26,16 +26,30 @@ public final class MySqlServer implements AutoCloseable {
 
     private final MySqlFlavour flavour;
     private final MySqlDatabase root;
+
+    /** The root without any delay, which creates databases and users. */
+    private final MySqlDatabase admin;
+
     private final String description;
     private final @Nullable ServerProcess process;
 
     private MySqlServer(MySqlFlavour flavour, MySqlDatabase root, String source, @Nullable ServerProcess process) {
         this.flavour = flavour;
         this.root = root;
+        this.admin = root;
         this.process = process;
         String version = root.execute("SELECT VERSION()").get(0);
         this.description = (version.contains("MariaDB") ? "MariaDB " : "MySQL ") + version.split("-", -1)[0] + ", "
                 + source + ", " + root.host() + ":" + root.port();
+    }
+
+    /** Puts a shared server behind the proxy of {@link ReplyDelay}. */
+    private MySqlServer(MySqlServer direct) {
+        this.flavour = direct.flavour;
+        this.root = direct.root.through(ReplyDelay.before(direct.host(), direct.port()));
+        this.admin = direct.root;
+        this.process = direct.process;
+        this.description = ReplyDelay.describe(direct.description);
     }
 
     /** {@return {@link #shared(MySqlFlavour)} for {@link MySqlFlavour#byDefault()}} */
@@ -54,7 +68,7 @@ public final class MySqlServer implements AutoCloseable {
      */
     public static synchronized MySqlServer shared(MySqlFlavour flavour) {
         return SHARED.computeIfAbsent(flavour, absent -> {
-            MySqlServer server = findOrStart(flavour);
+            MySqlServer server = ReplyDelay.isSet() ? new MySqlServer(findOrStart(flavour)) : findOrStart(flavour);
             System.out.println("Tests use " + server.description());
             return server;
         });
@@ -76,8 +90,10 @@ public final class MySqlServer implements AutoCloseable {
                     container.getHost(), container.getMappedPort(DEFAULT_PORT), "mysql", "root", PASSWORD);
             return new MySqlServer(flavour, root, "container of " + flavour.image(), null);
         }
+        // delayed tests run side by side, each with its own connections
+        List<String> options = ReplyDelay.isSet() ? List.of("--max-connections=2000") : List.of();
         return new MySqlServer(
-                flavour, EmbeddedMySql.start(flavour, List.of(), Map.of()).root(), "embedded", null);
+                flavour, EmbeddedMySql.start(flavour, options, Map.of()).root(), "embedded", null);
     }
 
     /** Wraps an existing server, which {@link #close()} leaves running. */
@@ -156,7 +172,7 @@ public final class MySqlServer implements AutoCloseable {
      */
     public MySqlDatabase newDatabase() {
         String name = uniqueName();
-        root.execute("CREATE DATABASE " + name);
+        admin.execute("CREATE DATABASE " + name);
         return newUser(new MySqlDatabase(host(), port(), name, root.username(), root.password()), "ALL");
     }
 
@@ -169,12 +185,12 @@ public final class MySqlServer implements AutoCloseable {
      */
     public MySqlDatabase newUser(MySqlDatabase database, String rights) {
         String user = uniqueName();
-        root.execute(
+        admin.execute(
                 "CREATE USER '" + user + "'@'%' IDENTIFIED BY '" + PASSWORD + "'",
                 "GRANT " + rights + " ON `" + database.name() + "`.* TO '" + user + "'@'%'");
         MySqlDatabase granted = new MySqlDatabase(host(), port(), database.name(), user, PASSWORD);
         // the first login puts the password into MySQL's cache
-        granted.execute();
+        granted.at(admin.host(), admin.port()).execute();
         return granted;
     }
 

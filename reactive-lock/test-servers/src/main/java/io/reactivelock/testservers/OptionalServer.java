@@ -108,6 +108,7 @@ public final class OptionalServer {
         command.add(String.valueOf(port));
         Path directory = Files.createTempDirectory("reactive-lock-" + id + "-");
         new ServerProcess(port, directory, command, Map.of()).awaitPort();
-        return String.format(Locale.ROOT, address, port);
+        int reached = ReplyDelay.isSet() ? ReplyDelay.before("127.0.0.1", port).port() : port;
+        return String.format(Locale.ROOT, address, reached);
     }
 }

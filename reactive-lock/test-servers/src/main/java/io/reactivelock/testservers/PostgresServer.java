@@ -28,6 +28,9 @@ public final class PostgresServer implements AutoCloseable {
     private static final String IMAGE = "postgres:18-alpine";
     private static final String PASSWORD = "reactive-lock";
 
+    /** Delayed tests run side by side, each with its own connections. */
+    private static final Map<String, String> MANY_SESSIONS = Map.of("max_connections", "2000");
+
     private static @Nullable PostgresServer shared;
 
     private final URI uri;
@@ -47,6 +50,16 @@ public final class PostgresServer implements AutoCloseable {
         this.description = "PostgreSQL " + version() + ", " + source + ", " + host() + ":" + port();
     }
 
+    /** Puts a shared server behind the proxy of {@link ReplyDelay}. */
+    private PostgresServer(PostgresServer direct) {
+        this.uri = ReplyDelay.before(direct.uri, DEFAULT_PORT);
+        this.username = direct.username;
+        this.password = direct.password;
+        this.embedded = direct.embedded;
+        this.close = direct.close;
+        this.description = ReplyDelay.describe(direct.description);
+    }
+
     /**
      * Returns the server shared by all tests of this JVM. Uses the first that is available: the server set in
      * {@link #PROPERTY} or {@link #VARIABLE}, a Docker container, or an embedded server. The first call starts the
@@ -56,7 +69,7 @@ public final class PostgresServer implements AutoCloseable {
      */
     public static synchronized PostgresServer shared() {
         if (shared == null) {
-            shared = findOrStart();
+            shared = ReplyDelay.isSet() ? new PostgresServer(findOrStart()) : findOrStart();
             System.out.println("Tests use " + shared.description());
         }
         return shared;
@@ -100,7 +113,7 @@ public final class PostgresServer implements AutoCloseable {
                             + ":" + container.getMappedPort(DEFAULT_PORT) + "/" + EmbeddedPostgresServer.USER);
             return new PostgresServer(uri, "container of " + IMAGE, null, () -> {});
         }
-        return embedded(EmbeddedPostgresServer.start(Map.of()), () -> {});
+        return embedded(EmbeddedPostgresServer.start(ReplyDelay.isSet() ? MANY_SESSIONS : Map.of()), () -> {});
     }
 
     /** Wraps an existing server, which {@link #close()} leaves running. */

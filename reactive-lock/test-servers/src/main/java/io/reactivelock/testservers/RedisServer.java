@@ -47,6 +47,14 @@ public final class RedisServer implements AutoCloseable {
         this.description = nameAndVersion + ", " + source + ", " + host() + ":" + port();
     }
 
+    /** Puts a shared server behind the proxy of {@link ReplyDelay}. */
+    private RedisServer(RedisServer direct) {
+        this.uri = ReplyDelay.before(direct.uri, DEFAULT_PORT);
+        this.embedded = direct.embedded;
+        this.close = direct.close;
+        this.description = ReplyDelay.describe(direct.description);
+    }
+
     /**
      * Returns the server shared by all tests of this JVM. Uses the first that is available: the server set in
      * {@link #PROPERTY} or {@link #VARIABLE}, the configured executable, a Docker container, or the default embedded
@@ -56,7 +64,7 @@ public final class RedisServer implements AutoCloseable {
      */
     public static synchronized RedisServer shared() {
         if (shared == null) {
-            shared = findOrStart();
+            shared = ReplyDelay.isSet() ? new RedisServer(findOrStart()) : findOrStart();
             System.out.println("Tests use " + shared.description());
         }
         return shared;

@@ -50,7 +50,14 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
             shared = ServerAddress.named(PROPERTY, VARIABLE)
                     .map(named -> new ZooKeeperEnsemble(named, null))
                     .orElseGet(() -> start(1));
-            System.out.println("Tests use ZooKeeper, " + shared.connectString);
+            String description = "ZooKeeper, " + shared.connectString;
+            if (ReplyDelay.isSet()) {
+                List<String> proxies =
+                        shared.members().stream().map(ReplyDelay::before).toList();
+                shared = new ZooKeeperEnsemble(String.join(",", proxies), shared.cluster);
+                description = ReplyDelay.describe(description);
+            }
+            System.out.println("Tests use " + description);
         }
         return shared;
     }
