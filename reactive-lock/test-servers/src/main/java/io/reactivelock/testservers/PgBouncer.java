@@ -20,30 +20,23 @@ public final class PgBouncer implements AutoCloseable {
     private final Path log;
     private final ServerProcess process;
 
-    private PgBouncer(int port, PostgresServer server, String schema, String mode) throws IOException {
+    private PgBouncer(int port, PostgresServer server, String login, String mode, int sessions) throws IOException {
         this.port = port;
         Path directory = Files.createTempDirectory("reactive-lock-pgbouncer-");
         log = directory.resolve("log");
         Path settings = Files.writeString(directory.resolve("pgbouncer.ini"), """
                 [databases]
-                %1$s = host=%2$s port=%3$d user=%4$s password=%5$s connect_query='SET search_path = %6$s'
+                %1$s = host=%2$s port=%3$d %4$s
                 [pgbouncer]
                 listen_addr = 127.0.0.1
-                listen_port = %7$d
+                listen_port = %5$d
                 unix_socket_dir =
                 auth_type = any
-                pool_mode = %8$s
-                default_pool_size = 3
+                pool_mode = %6$s
+                default_pool_size = %7$d
                 ignore_startup_parameters = extra_float_digits, search_path
                 """.formatted(
-                        server.database(),
-                        server.host(),
-                        server.port(),
-                        server.username(),
-                        server.password().isEmpty() ? "none" : server.password(),
-                        schema,
-                        port,
-                        mode));
+                        server.database(), server.host(), server.port(), login, port, mode, sessions));
         // PgBouncer refuses to run as root, so another user must be able to read the file
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         String command = EXECUTABLE.command();
@@ -71,8 +64,28 @@ public final class PgBouncer implements AutoCloseable {
      * @throws IllegalStateException if PgBouncer is missing
      */
     public static PgBouncer start(PostgresServer server, String schema, String mode) {
+        String password = server.password().isEmpty() ? "none" : server.password();
+        String login = "user=%s password=%s connect_query='SET search_path = %s'";
+        return launch(server, login.formatted(server.username(), password, schema), mode, 3);
+    }
+
+    /**
+     * Starts a PgBouncer whose sessions belong to one role, and returns when it accepts connections.
+     *
+     * @param server an embedded server, which asks for no password
+     * @param role the role of its sessions, whose own settings apply
+     * @param mode {@code session}, {@code transaction} or {@code statement}
+     * @param sessions the most sessions that it opens on the server
+     * @return the pooler; it stops when it is closed or the JVM exits
+     * @throws IllegalStateException if PgBouncer is missing
+     */
+    public static PgBouncer startForRole(PostgresServer server, String role, String mode, int sessions) {
+        return launch(server, "user=" + role, mode, sessions);
+    }
+
+    private static PgBouncer launch(PostgresServer server, String login, String mode, int sessions) {
         return Ports.tryUntilFree(port -> {
-            PgBouncer started = new PgBouncer(port, server, schema, mode);
+            PgBouncer started = new PgBouncer(port, server, login, mode, sessions);
             started.process.awaitPort();
             return started;
         });
