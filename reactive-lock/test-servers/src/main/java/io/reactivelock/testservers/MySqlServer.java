@@ -27,8 +27,8 @@ public final class MySqlServer implements AutoCloseable {
     private final MySqlFlavour flavour;
     private final MySqlDatabase root;
 
-    /** The root without any delay, which creates databases and users. */
-    private final MySqlDatabase admin;
+    /** The same server without its delay; null if it has none. */
+    private final @Nullable MySqlServer direct;
 
     private final String description;
     private final @Nullable ServerProcess process;
@@ -36,7 +36,7 @@ public final class MySqlServer implements AutoCloseable {
     private MySqlServer(MySqlFlavour flavour, MySqlDatabase root, String source, @Nullable ServerProcess process) {
         this.flavour = flavour;
         this.root = root;
-        this.admin = root;
+        this.direct = null;
         this.process = process;
         String version = root.execute("SELECT VERSION()").get(0);
         this.description = (version.contains("MariaDB") ? "MariaDB " : "MySQL ") + version.split("-", -1)[0] + ", "
@@ -47,7 +47,7 @@ public final class MySqlServer implements AutoCloseable {
     private MySqlServer(MySqlServer direct) {
         this.flavour = direct.flavour;
         this.root = direct.root.through(ReplyDelay.before(direct.host(), direct.port()));
-        this.admin = direct.root;
+        this.direct = direct;
         this.process = direct.process;
         this.description = ReplyDelay.describe(direct.description);
     }
@@ -136,6 +136,11 @@ public final class MySqlServer implements AutoCloseable {
         return new MySqlServer(flavour, embedded.root(), "embedded", embedded.process());
     }
 
+    /** {@return this server without any {@link ReplyDelay}, for a test that prepares or inspects it} */
+    public MySqlServer direct() {
+        return direct == null ? this : direct;
+    }
+
     /** {@return the kind of server} */
     public MySqlFlavour flavour() {
         return flavour;
@@ -172,7 +177,7 @@ public final class MySqlServer implements AutoCloseable {
      */
     public MySqlDatabase newDatabase() {
         String name = uniqueName();
-        admin.execute("CREATE DATABASE " + name);
+        direct().root.execute("CREATE DATABASE " + name);
         return newUser(new MySqlDatabase(host(), port(), name, root.username(), root.password()), "ALL");
     }
 
@@ -185,12 +190,13 @@ public final class MySqlServer implements AutoCloseable {
      */
     public MySqlDatabase newUser(MySqlDatabase database, String rights) {
         String user = uniqueName();
-        admin.execute(
-                "CREATE USER '" + user + "'@'%' IDENTIFIED BY '" + PASSWORD + "'",
-                "GRANT " + rights + " ON `" + database.name() + "`.* TO '" + user + "'@'%'");
+        direct().root
+                .execute(
+                        "CREATE USER '" + user + "'@'%' IDENTIFIED BY '" + PASSWORD + "'",
+                        "GRANT " + rights + " ON `" + database.name() + "`.* TO '" + user + "'@'%'");
         MySqlDatabase granted = new MySqlDatabase(host(), port(), database.name(), user, PASSWORD);
         // the first login puts the password into MySQL's cache
-        granted.at(admin.host(), admin.port()).execute();
+        granted.at(direct().host(), direct().port()).execute();
         return granted;
     }
 

@@ -40,6 +40,9 @@ public final class PostgresServer implements AutoCloseable {
     private final @Nullable EmbeddedPostgresServer embedded;
     private final Runnable close;
 
+    /** The same server without its delay; null if it has none. */
+    private final @Nullable PostgresServer direct;
+
     private PostgresServer(URI uri, String source, @Nullable EmbeddedPostgresServer embedded, Runnable close) {
         String[] credentials = ServerAddress.credentials(uri, EmbeddedPostgresServer.USER, "");
         this.uri = uri;
@@ -47,6 +50,7 @@ public final class PostgresServer implements AutoCloseable {
         this.password = credentials[1];
         this.embedded = embedded;
         this.close = close;
+        this.direct = null;
         this.description = "PostgreSQL " + version() + ", " + source + ", " + host() + ":" + port();
     }
 
@@ -57,6 +61,7 @@ public final class PostgresServer implements AutoCloseable {
         this.password = direct.password;
         this.embedded = direct.embedded;
         this.close = direct.close;
+        this.direct = direct;
         this.description = ReplyDelay.describe(direct.description);
     }
 
@@ -134,6 +139,11 @@ public final class PostgresServer implements AutoCloseable {
                     "the PostgreSQL URL must have the form r2dbc:postgresql://user:password@host:port/database");
         }
         return uri;
+    }
+
+    /** {@return this server without any {@link ReplyDelay}, for a test that prepares or inspects it} */
+    public PostgresServer direct() {
+        return direct == null ? this : direct;
     }
 
     /** {@return the host name or address} */

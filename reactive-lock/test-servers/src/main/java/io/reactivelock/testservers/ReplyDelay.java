@@ -8,13 +8,25 @@ import java.time.Duration;
  * shared server gets a {@link TcpProxy} that delays every reply by that time, and gives out the proxy's address. A test
  * that depends on the speed of the machine then fails every time instead of rarely.
  */
-final class ReplyDelay {
-    static final String PROPERTY = "reactivelock.delay";
+public final class ReplyDelay {
+    private static final String PROPERTY = "reactivelock.delay";
 
     private ReplyDelay() {}
 
-    static boolean isSet() {
+    /** {@return whether the shared servers delay their replies} */
+    public static boolean isSet() {
         return !delay().isZero();
+    }
+
+    /**
+     * Scales a test whose round trips would take minutes with the delay.
+     *
+     * @param usual the number of rounds without a delay
+     * @param delayed the number of rounds with a delay
+     * @return the number for this run
+     */
+    public static int rounds(int usual, int delayed) {
+        return isSet() ? delayed : usual;
     }
 
     private static Duration delay() {

@@ -32,7 +32,7 @@
  * }</pre>
  *
  * <p>With {@code -Dreactivelock.delay=1000}, each shared server is behind a proxy that delays every reply by 1000
- * milliseconds. A test that depends on the speed of the machine then fails every time instead of rarely.
+ * milliseconds; see {@link io.reactivelock.testservers.ReplyDelay}.
  *
  * <p>The embedded PostgreSQL uses the binaries for the machine that resolves the dependencies: Linux (glibc) and macOS
  * on x86 and ARM, and Windows on x86. On other machines, add the matching
