@@ -162,7 +162,7 @@
     <!-- Verifying the libraries' bytecode takes a seventh of that time. The nightly tests and the users' programs of
          the integration tests still verify it. -->
     <surefire.verifier.args>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</surefire.verifier.args>
-    <!-- Test JVMs per module. Tests mostly wait, so only a module that delays other modules needs more. -->
+    <!-- The most test JVMs of a module. Tests mostly wait, so only a module that delays other modules needs more. -->
     <surefire.forks>1</surefire.forks>
     <!-- the sources that annotation processors write, which Error Prone leaves alone -->
     <error-prone.excluded>.*/generated-(test-)?sources/.*</error-prone.excluded>
@@ -767,7 +767,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <forkCount>${surefire.forks}</forkCount>
+          <forkCount>${testForks}</forkCount>
           <!-- Netty watches every buffer for leaks. It records no accesses (targetRecords), which would take a quarter
                of the time. -->
           <argLine>${blockhound.args} ${surefire.memory.args} ${surefire.verifier.args} ${surefire.jit.args} ${surefire.module.args} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0</argLine>
@@ -784,7 +784,7 @@
               junit.jupiter.execution.parallel.enabled = true
               junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool
               junit.jupiter.execution.parallel.config.strategy = fixed
-              junit.jupiter.execution.parallel.config.fixed.parallelism = 8
+              junit.jupiter.execution.parallel.config.fixed.parallelism = ${testThreads}
             </configurationParameters>
           </properties>
         </configuration>
@@ -815,13 +815,33 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Asks git for the commit and its date, for the manifest. git-commit-id-maven-plugin cannot do it: it either
-           reports the main checkout's commit in a worktree, or fails without a repository. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <version>3.6.1</version>
         <executions>
+          <!-- Derives the numbers of test JVMs and of their threads from the cores, as .mvn/maven.config does for the
+               modules. Both numbers have a limit, because the threads of a JVM share the connections of one server. -->
+          <execution>
+            <id>cores</id>
+            <phase>process-test-classes</phase>
+            <goals>
+              <goal>bsh-property</goal>
+            </goals>
+            <configuration>
+              <properties>
+                <property>testForks</property>
+                <property>testThreads</property>
+              </properties>
+              <source>
+                cores = Runtime.getRuntime().availableProcessors();
+                testForks = Math.min(${surefire.forks}, cores);
+                testThreads = Math.min(8, 3 * cores);
+              </source>
+            </configuration>
+          </execution>
+          <!-- Asks git for the commit and its date, for the manifest. git-commit-id-maven-plugin cannot do it: it either
+               reports the main checkout's commit in a worktree, or fails without a repository. -->
           <execution>
             <id>commit</id>
             <phase>prepare-package</phase>
