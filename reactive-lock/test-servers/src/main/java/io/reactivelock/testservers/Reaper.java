@@ -13,21 +13,36 @@ import org.jspecify.annotations.Nullable;
  * A shutdown hook is not enough: it does not run when the JVM is killed or halted, which is how build tools end a test
  * JVM.
  *
- * <p>A small shell process waits for the end of its input, which arrives when this JVM closes the stream or dies.
+ * <p>A small shell process waits for the end of its input, which arrives when this JVM closes the stream or dies. That
+ * shell is no descendant of this JVM, and has a session of its own where the system allows it. A tool that ends a hanging
+ * test kills the JVM's descendants or its process group, and would otherwise kill the watchdog first.
  */
 final class Reaper implements AutoCloseable {
-    private static final String SCRIPT = """
+    /**
+     * Starts the watchdog as an orphan, and prints a line when it is one. The {@code cat} ends with the watchdog, so that
+     * this JVM can await that end.
+     */
+    private static final String DETACH = """
+            exec 3<&0
+            { ( $(command -v setsid) sh -c "$0" reaper "$@" <&3 & ); echo; } | cat
+            """;
+
+    private static final String WATCHDOG = """
             trap '' INT HUP TERM
             cat > /dev/null
-            pid=$(head -n 1 "$1")
+            server=$(head -n 1 "$1")
             # a zombie process keeps its id
-            alive() { [ -n "$pid" ] && kill -0 "$pid" && ! grep -q '^State:.*Z' "/proc/$pid/status"; }
-            if alive; then
-              kill -CONT "$pid"
-              kill -"$2" "$pid"
+            alive() { [ -n "$1" ] && kill -0 "$1" && ! grep -q '^State:.*Z' "/proc/$1/status"; }
+            family() { echo "$1"; for child in $(pgrep -P "$1"); do family "$child"; done; }
+            if alive "$server"; then
+              # a stopped server starts no further child
+              kill -STOP "$server"
+              processes=$(family "$server")
+              kill -"$2" "$server"
+              kill -CONT $processes
               tries=0
-              while alive && [ $tries -lt 50 ]; do sleep 0.1; tries=$((tries + 1)); done
-              alive && kill -KILL "$pid"
+              while alive "$server" && [ $tries -lt 50 ]; do sleep 0.1; tries=$((tries + 1)); done
+              kill -KILL $processes
             fi
             rm -rf "$3"
             """;
@@ -50,11 +65,14 @@ final class Reaper implements AutoCloseable {
         if (IS_WINDOWS) {
             return new Reaper(null); // no sh on Windows; rely on the shutdown hooks of the embedding libraries
         }
-        return new Reaper(
-                new ProcessBuilder("sh", "-c", SCRIPT, "reaper", pidFile.toString(), signal, directory.toString())
-                        .redirectOutput(Redirect.DISCARD)
-                        .redirectError(Redirect.DISCARD)
-                        .start());
+        Process shell = new ProcessBuilder(
+                        "sh", "-c", DETACH, WATCHDOG, pidFile.toString(), signal, directory.toString())
+                .redirectError(Redirect.DISCARD)
+                .start();
+        if (shell.getInputStream().read() < 0) {
+            throw new IOException("the watchdog of the server in " + directory + " has not started");
+        }
+        return new Reaper(shell);
     }
 
     /** Stops the server if it is still running, and deletes its directory. */
@@ -65,7 +83,7 @@ final class Reaper implements AutoCloseable {
         }
         try {
             shell.getOutputStream().close();
-            shell.waitFor(10, TimeUnit.SECONDS);
+            shell.waitFor(2, TimeUnit.MINUTES);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

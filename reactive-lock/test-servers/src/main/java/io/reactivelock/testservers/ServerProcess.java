@@ -109,10 +109,17 @@ final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Kills the process like {@code kill -9}, and waits until it has exited. Idempotent. */
+    /** Kills the process and its children like {@code kill -9}, and waits until it has exited. Idempotent. */
     synchronized void kill() {
+        // The children of a dead process are no longer its descendants, and a living one would replace them.
+        List<ProcessHandle> children = List.of();
+        if (process.isAlive() && process.children().findAny().isPresent() && !Reaper.IS_WINDOWS) {
+            signal("STOP");
+            children = process.descendants().toList();
+        }
         process.destroyForcibly();
-        process.onExit().orTimeout(10, TimeUnit.SECONDS).join();
+        children.forEach(ProcessHandle::destroyForcibly);
+        process.onExit().orTimeout(2, TimeUnit.MINUTES).join();
     }
 
     /** Kills the process if it is running, and starts it again with its data. */

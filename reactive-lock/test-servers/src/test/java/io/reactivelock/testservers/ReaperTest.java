@@ -9,35 +9,69 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the reaper is a POSIX shell")
 @Tag("full")
 class ReaperTest {
-    @Test
-    @DisplayName("A server dies with a JVM that is killed, and leaves no directory")
-    void endsTheServerOfAKilledJvm() throws Exception {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    @ParameterizedTest(name = "with its descendants: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("A server and its child die with a JVM that is killed, and leave no directory")
+    void endsTheServerOfAKilledJvm(boolean withDescendants) throws Exception {
         Process jvm = OtherJvm.start(ServerOwner.class);
         BufferedReader output = new BufferedReader(new InputStreamReader(jvm.getInputStream(), StandardCharsets.UTF_8));
-        ProcessHandle server =
-                ProcessHandle.of(Long.parseLong(output.readLine())).orElseThrow();
+        List<ProcessHandle> server = Stream.of(output.readLine(), output.readLine())
+                .map(pid -> ProcessHandle.of(Long.parseLong(pid)).orElseThrow())
+                .toList();
         Path directory = Path.of(output.readLine());
-        assertThat(server.isAlive()).isTrue();
+        assertThat(server).allMatch(ProcessHandle::isAlive);
 
+        if (withDescendants) {
+            jvm.descendants().forEach(ProcessHandle::destroyForcibly);
+        }
         jvm.destroyForcibly().waitFor();
 
-        Mono.fromSupplier(() -> Files.exists(directory))
-                .filter(exists -> !exists)
+        await(() -> Files.notExists(directory));
+        assertThat(server).allSatisfy(process -> assertThat(process.onExit()).succeedsWithin(PATIENCE));
+    }
+
+    @Test
+    @DisplayName("Closing a server ends its children too")
+    void endsTheChildrenOfAClosedServer(@TempDir Path parent) throws Exception {
+        Path directory = Files.createDirectory(parent.resolve("server"));
+        List<ProcessHandle> children;
+        try (ServerProcess server =
+                new ServerProcess(0, directory, List.of("sh", "-c", "sleep 600 & wait"), Map.of())) {
+            ProcessHandle process = ProcessHandle.of(server.pid()).orElseThrow();
+            await(() -> process.children().findAny().isPresent());
+            children = process.children().toList();
+        }
+
+        assertThat(children)
+                .singleElement()
+                .satisfies(child -> assertThat(child.onExit()).succeedsWithin(PATIENCE));
+    }
+
+    private static void await(BooleanSupplier condition) {
+        Mono.fromSupplier(condition::getAsBoolean)
+                .filter(holds -> holds)
                 .repeatWhenEmpty(polls -> polls.delayElements(Duration.ofMillis(20)))
-                .block(Duration.ofMinutes(2));
-        assertThat(server.onExit()).succeedsWithin(Duration.ofSeconds(30));
+                .block(PATIENCE);
     }
 
     @Test
@@ -50,20 +84,28 @@ class ReaperTest {
         Path pidFile = Files.writeString(directory.resolve("server.pid"), server.pid() + "\n");
         Reaper.of(pidFile, "TERM", directory).close();
 
-        assertThat(server.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(server.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
         assertThat(directory).doesNotExist();
     }
 
-    /** Starts a server, prints its process id and directory, and waits to be killed. */
+    /**
+     * Starts a server that is no descendant of the JVM, as PostgreSQL is. Prints the process ids of the server and of its
+     * child, and the directory. Then waits to be killed.
+     */
     static final class ServerOwner {
         private ServerOwner() {}
 
-        public static void main(String[] arguments) throws IOException {
+        public static void main(String[] arguments) throws IOException, InterruptedException {
             Path directory = Files.createTempDirectory("reaper-test-");
-            Process server = new ProcessBuilder("sleep", "600").start();
-            Path pidFile = Files.writeString(directory.resolve("server.pid"), server.pid() + "\n");
+            String daemon = "sh -c 'sleep 600 & printf \"%s\\n\" $$ $! >pids; mv pids server.pid; wait' &"
+                    + " until [ -e server.pid ]; do sleep 0.05; done";
+            new ProcessBuilder("sh", "-c", daemon)
+                    .directory(directory.toFile())
+                    .start()
+                    .waitFor();
+            Path pidFile = directory.resolve("server.pid");
             Reaper.of(pidFile, "KILL", directory);
-            System.out.println(server.pid());
+            Files.readAllLines(pidFile).forEach(System.out::println);
             System.out.println(directory);
             System.in.read();
         }
