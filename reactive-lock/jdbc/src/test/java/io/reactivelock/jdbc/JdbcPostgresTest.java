@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("full")
+@Tag("delayed")
 class JdbcPostgresTest extends AllContracts {
     @Override
     Store newStore() {

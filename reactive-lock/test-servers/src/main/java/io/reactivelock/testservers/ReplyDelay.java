@@ -29,6 +29,17 @@ public final class ReplyDelay {
         return isSet() ? delayed : usual;
     }
 
+    /**
+     * Delays a server that a test has started for itself.
+     *
+     * @param host the server's host
+     * @param port the server's port
+     * @return the {@code host:port} of a new proxy that stops when the JVM exits, or of the server if no delay is set
+     */
+    public static String address(String host, int port) {
+        return isSet() ? before(host + ":" + port) : host + ":" + port;
+    }
+
     private static Duration delay() {
         String millis = System.getProperty(PROPERTY, "0");
         if (!millis.matches("[0-9]{1,9}")) {

@@ -118,9 +118,10 @@ interface AcquireContract extends LockSubjectSource {
                             LockBackendException.class,
                             e -> assertThat(e.isOutcomeUnknown()).isTrue());
         }
-        try (Scene scene = new Scene(this)) {
-            scene.network.next(scene.acquireOperation(), LockFault.loseReply());
-            assertThat(scene.await(scene.client.acquire(scene.shortRequest()).map(Lease::isValid)))
+        try (Scene scene = Scene.withSkippingClock(this)) {
+            scene.network.next(
+                    scene.acquireOperation(), LockFault.onReply(scene::skipLeaseTime), LockFault.loseReply());
+            assertThat(scene.await(scene.client.acquire(scene.expiringRequest()).map(Lease::isValid)))
                     .isTrue();
         }
     }
@@ -152,15 +153,16 @@ interface AcquireContract extends LockSubjectSource {
     @Test
     @DisplayName("A5: a grant that arrives after its lease time is rejected")
     default void refusesALateGrant() {
-        try (Scene scene = new Scene(this)) {
-            Duration late = leaseTime().plus(leaseTime().dividedBy(2));
-            scene.network.next(LockOperation.TRY_ACQUIRE, LockFault.delayReply(late));
-            assertThatThrownBy(() -> scene.await(scene.client.tryAcquire(scene.shortRequest())))
+        try (Scene scene = Scene.withSkippingClock(this)) {
+            LockRequest request = scene.expiringRequest();
+            scene.network.next(LockOperation.TRY_ACQUIRE, scene.lateReply());
+            assertThatThrownBy(() -> scene.await(scene.client.tryAcquire(request)))
                     .isInstanceOf(LockBackendException.class);
-            scene.network.next(scene.acquireOperation(), LockFault.delayReply(late));
-            Duration remaining =
-                    scene.await(scene.client.acquire(scene.shortRequest()).map(Lease::remaining));
-            assertThat(remaining).isPositive().isLessThan(leaseTime());
+            scene.awaitFree();
+
+            scene.network.next(scene.acquireOperation(), scene.lateReply());
+            Duration remaining = scene.await(scene.client.acquire(request).map(Lease::remaining));
+            assertThat(remaining).isPositive().isLessThanOrEqualTo(Scene.VALIDITY);
         }
     }
 

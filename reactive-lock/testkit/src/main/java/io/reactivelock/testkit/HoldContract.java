@@ -23,8 +23,10 @@ interface HoldContract extends LockSubjectSource {
             FencingToken token = lease.token();
             long validUntil = validUntil(lease);
             scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, 6));
+            // the client repeats a renewal that is not answered yet, so the calls alone prove no extension
+            long halfAnInterval = leaseTime().dividedBy(10).toNanos();
+            scene.awaitUntil(() -> validUntil(lease) - validUntil > halfAnInterval);
             assertThat(lease.isValid()).isTrue();
-            assertThat(validUntil(lease)).isGreaterThan(validUntil);
             assertThat(lease.token()).isEqualTo(token);
             assertThat(scene.await(lease.release())).isTrue();
         }
@@ -34,7 +36,7 @@ interface HoldContract extends LockSubjectSource {
     @DisplayName("B1: without renewal, a lease becomes invalid before the server grants the lock again")
     default void isInvalidBeforeTheServerFreesTheLock() {
         try (Scene scene = new Scene(this)) {
-            Lease lease = scene.await(scene.client.acquire(scene.shortRequest().withoutRenewal()));
+            Lease lease = scene.acquiredUntilExpiry();
             scene.takeWhenFree(scene.request().leaseTime());
             assertThat(lease.isValid()).isFalse();
             assertThat(lease.remaining()).isZero();
@@ -71,9 +73,11 @@ interface HoldContract extends LockSubjectSource {
             scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, 6));
             assertThat(lease.isValid()).isTrue();
         }
-        try (Scene scene = new Scene(this)) {
+        try (Scene scene = Scene.withSkippingClock(this)) {
             scene.network.always(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
-            Lease lease = scene.await(scene.client.acquire(scene.shortRequest()));
+            Lease lease = scene.await(scene.client.acquire(scene.expiringRequest()));
+            scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, 3));
+            scene.skipLeaseTime();
             LeaseLoss loss = scene.await(lease.lost());
             assertThat(loss.reason()).isEqualTo(LeaseLoss.Reason.EXPIRED);
             assertThat(loss.cause()).isNotNull();
@@ -101,11 +105,12 @@ interface HoldContract extends LockSubjectSource {
     @Test
     @DisplayName("B15: a lease ends at maxHold, and the lock is released")
     default void endsAtTheLongestHold() {
-        try (Scene scene = new Scene(this)) {
-            Duration maxHold = leaseTime().multipliedBy(2);
+        try (Scene scene = Scene.withSkippingClock(this)) {
+            Duration maxHold = Scene.VALIDITY.plus(leaseTime());
             Duration held = scene.elapsed(() -> {
                 Lease lease =
                         scene.await(scene.client.acquire(scene.renewingRequest().maxHold(maxHold)));
+                scene.skip(Scene.VALIDITY);
                 LeaseLoss loss = scene.await(lease.lost());
                 assertThat(loss.reason()).isEqualTo(LeaseLoss.Reason.MAX_HOLD);
                 assertThat(lease.isValid()).isFalse();
@@ -118,10 +123,14 @@ interface HoldContract extends LockSubjectSource {
     @Test
     @DisplayName("B7: withLock fails with LeaseLostException when the lease is lost")
     default void endsTheWorkWhenTheLeaseIsLost() {
-        try (Scene scene = new Scene(this)) {
+        try (Scene scene = Scene.withSkippingClock(this)) {
             scene.network.always(LockOperation.RENEW, LockFault.loseReply());
-            assertThatThrownBy(() ->
-                            scene.await(scene.client.withLock(scene.shortRequest(), lease -> Mono.<Integer>never())))
+            Mono<Integer> work = scene.network
+                    .whenCalled(LockOperation.RENEW, 1)
+                    .then(Mono.fromRunnable(scene::skipLeaseTime))
+                    .then(Mono.never());
+
+            assertThatThrownBy(() -> scene.await(scene.client.withLock(scene.expiringRequest(), lease -> work)))
                     .isInstanceOfSatisfying(
                             LeaseLostException.class,
                             e -> assertThat(e.loss().reason()).isEqualTo(LeaseLoss.Reason.EXPIRED));

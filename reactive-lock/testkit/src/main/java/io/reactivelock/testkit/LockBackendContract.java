@@ -136,8 +136,12 @@ public interface LockBackendContract {
                 base + "\uD83D\uDD12",
                 base.toUpperCase(Locale.ROOT),
                 base + "x".repeat(512 - base.length()));
-        names.forEach(name -> granted(name, newHolder()));
-        names.forEach(name -> busy(name, newHolder()));
+        Mono<List<AttemptResult>> attempts = Flux.fromIterable(names)
+                .flatMap(name -> backend().tryAcquire(command(name, newHolder())), Rounds.of(1, names.size()))
+                .collectList();
+
+        assertThat(time().await(attempts)).hasSameSizeAs(names).hasOnlyElementsOfType(Granted.class);
+        assertThat(time().await(attempts)).hasSameSizeAs(names).hasOnlyElementsOfType(Busy.class);
     }
 
     @Test
@@ -173,7 +177,7 @@ public interface LockBackendContract {
     default void givesRisingTokens() {
         String name = newName();
         List<Long> tokens = new ArrayList<>();
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < Rounds.of(10, 2); i++) {
             tokens.add(grantedAndReleased(name, 0));
         }
         tokens.add(grantedShortly(name, newHolder()));
@@ -186,7 +190,7 @@ public interface LockBackendContract {
     default void grantsToOneAtATime() {
         String name = newName();
         long last = 0;
-        for (int round = 0; round < 10; round++) {
+        for (int round = 0; round < Rounds.of(10, 2); round++) {
             List<Holder> holders =
                     IntStream.range(0, 32).mapToObj(i -> newHolder()).toList();
             List<Holder> winners = time().await(Flux.fromIterable(holders)
@@ -296,15 +300,16 @@ public interface LockBackendContract {
     @DisplayName("B3: each renewal in a batch gets its own result")
     default void renewsManyAtATime() {
         List<Renewal> renewals = Stream.generate(() -> new Renewal(newName(), newHolder(), longLeaseTime()))
-                .limit(300)
+                .limit(Rounds.of(300, 30))
                 .toList();
-        List<Renewal> held = renewals.subList(0, 200);
+        List<Renewal> held = renewals.subList(0, renewals.size() * 2 / 3);
         time().await(Flux.fromIterable(held)
                 .flatMap(lease -> backend().tryAcquire(command(lease.name(), lease.holder())), 16)
                 .then(Mono.just(true)));
         List<RenewalResult> expected = new ArrayList<>();
         held.forEach(lease -> expected.add(new RenewalResult.Renewed(lease.holder(), longLeaseTime())));
-        renewals.subList(200, 300).forEach(lease -> expected.add(new RenewalResult.Lost(lease.holder())));
+        renewals.subList(held.size(), renewals.size())
+                .forEach(lease -> expected.add(new RenewalResult.Lost(lease.holder())));
 
         assertThat(time().await(backend().renew(renewals).collectList())).containsExactlyInAnyOrderElementsOf(expected);
     }
@@ -394,7 +399,7 @@ public interface LockBackendContract {
         LockBackend[] backends = {backend(), another(), another()};
         try {
             long last = 0;
-            for (int i = 0; i < 9; i++) {
+            for (int i = 0; i < Rounds.of(9, 3); i++) {
                 LockBackend mine = backends[i % 3];
                 LockBackend others = backends[(i + 1) % 3];
                 Holder holder = newHolder();

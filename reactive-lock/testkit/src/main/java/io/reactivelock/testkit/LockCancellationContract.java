@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
-import io.reactivelock.LockRequest;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
@@ -12,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
-import reactor.util.retry.Retry;
 
 /** Additional {@link LockClientContract} tests for clients with an asynchronous type that supports cancellation. */
 public interface LockCancellationContract extends LockClientContract {
@@ -25,8 +23,10 @@ public interface LockCancellationContract extends LockClientContract {
             LockFault.breakOff()
         }) {
             try (Scene scene = new Scene(this)) {
-                scene.network.next(scene.acquireOperation(), late, LockFault.delayReply(Duration.ofMillis(50)));
+                Sinks.Empty<Void> cancelled = Sinks.empty();
+                scene.network.next(scene.acquireOperation(), late, LockFault.holdReplyUntil(cancelled.asMono()));
                 scene.waiter().cancel();
+                cancelled.tryEmitEmpty();
                 scene.awaitFree();
             }
         }
@@ -90,32 +90,26 @@ public interface LockCancellationContract extends LockClientContract {
     @Test
     @DisplayName("B7: a lost lease cancels the work before another holder starts")
     default void cancelsTheWorkWhenTheLeaseIsLost() {
-        try (Scene scene = new Scene(this)) {
-            // the large drift margin gives a slow machine time to cancel the work
-            LockRequest request = scene.request()
-                    .leaseTime(leaseTime().multipliedBy(4))
-                    .renewalInterval(leaseTime().dividedBy(2))
-                    .driftMargin(leaseTime().multipliedBy(3));
+        try (Scene scene = Scene.withSkippingClock(this)) {
             scene.network.always(LockOperation.RENEW, LockFault.loseReply());
             AtomicBoolean working = new AtomicBoolean();
-            AtomicBoolean hasStarted = new AtomicBoolean();
             Sinks.One<Throwable> end = Sinks.one();
             Sinks.Empty<Void> started = Sinks.empty();
             scene.client
                     .withLock(
-                            request,
-                            lease -> Mono.never()
-                                    .doOnSubscribe(subscribed -> {
-                                        working.set(true);
-                                        hasStarted.set(true);
-                                        started.tryEmitEmpty();
-                                    })
-                                    .doOnCancel(() -> working.set(false)))
-                    // A slow machine can lose the short lease before the work starts, and the test then begins again.
-                    .retryWhen(Retry.max(5).filter(error -> error instanceof LeaseLostException && !hasStarted.get()))
+                            scene.expiringRequest(),
+                            lease -> Mono.create(running -> {
+                                working.set(true);
+                                running.onCancel(() -> working.set(false));
+                                started.tryEmitEmpty();
+                            }))
                     .subscribe(value -> {}, end::tryEmitValue);
             scene.awaitEnd(Mono.firstWithSignal(started.asMono(), end.asMono().flatMap(Mono::error)));
+            scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, 1));
+
+            scene.skipLeaseTime();
             scene.takeWhenFree(scene.request().leaseTime());
+
             assertThat(working).isFalse();
             assertThat(scene.await(end.asMono())).isInstanceOf(LeaseLostException.class);
         }

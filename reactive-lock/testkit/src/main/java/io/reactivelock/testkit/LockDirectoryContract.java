@@ -138,7 +138,7 @@ public interface LockDirectoryContract extends LockBackendContract {
     @Test
     @DisplayName("O3: a revoked lock becomes free without an operator, but not before its lease would have ended")
     default void freesARevokedLockAtTheEndOfItsLease() {
-        // On a slow machine, a short lease can end before the revocation. Try again with a longer one.
+        // On a slow machine, a short lease can end before the revocation. Only then is a longer one taken.
         for (Duration leaseTime = leaseTime().multipliedBy(3); ; leaseTime = leaseTime.multipliedBy(2)) {
             String name = newName();
             long before = time().nanos();
@@ -157,6 +157,9 @@ public interface LockDirectoryContract extends LockBackendContract {
                         .isGreaterThanOrEqualTo(ContractTime.atLeast(grant.leaseTime()));
                 return;
             }
+            assertThat(Duration.ofNanos(time().nanos() - before))
+                    .as("the age of a lease that the operator could not revoke")
+                    .isGreaterThanOrEqualTo(ContractTime.atLeast(grant.leaseTime()));
         }
     }
 

@@ -4,6 +4,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import java.time.Duration;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** A fault that affects the request or the reply of one backend call. Immutable; see {@link FaultyLockBackend}. */
@@ -92,6 +93,20 @@ public final class LockFault {
     public static LockFault repeatLater(Duration delay) {
         return new LockFault((request, name, network) -> request.doOnTerminate(
                 () -> effectOf(request.delaySubscription(delay, network)).subscribe()));
+    }
+
+    /** Returns a fault that runs the action when the server has replied, and before the reply travels on. */
+    static LockFault onReply(Runnable action) {
+        return new LockFault((request, name, network) -> request.doOnNext(reply -> action.run()));
+    }
+
+    /** Returns a fault that holds the reply or the error back until the signal completes. */
+    static LockFault holdReplyUntil(Mono<Void> signal) {
+        return new LockFault((request, name, network) -> request.materialize()
+                .collectList()
+                .delayUntil(signals -> signal)
+                .flatMapIterable(signals -> signals)
+                .dematerialize());
     }
 
     private static Flux<Object> effectOf(Flux<Object> request) {

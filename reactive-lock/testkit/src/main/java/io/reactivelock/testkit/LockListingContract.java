@@ -9,8 +9,10 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -53,9 +55,13 @@ public interface LockListingContract extends LockDirectoryContract {
         Holder holder = newHolder();
         takeAll(ends.stream().map(end -> base + end + "z").toList(), holder);
 
-        for (String end : ends) {
-            assertThat(names(pass(base + end))).containsExactly(base + end + "z");
-        }
+        Map<String, List<ListedPage>> passes = operate(directory -> Flux.fromIterable(ends)
+                .flatMap(
+                        end -> pass(directory, base + end).map(steps -> Map.entry(end, steps)),
+                        Rounds.of(1, ends.size()))
+                .collectMap(Map.Entry::getKey, Map.Entry::getValue));
+        assertThat(passes).containsOnlyKeys(ends);
+        passes.forEach((end, steps) -> assertThat(names(steps)).containsExactly(base + end + "z"));
         ListedLock listed = pass(base + "az").stream()
                 .flatMap(step -> step.locks().stream())
                 .findFirst()
@@ -75,19 +81,21 @@ public interface LockListingContract extends LockDirectoryContract {
                         each -> backend()
                                 .tryAcquire(new AcquireCommand(
                                         each.getT2(), each.getT1() == 0 ? first : newHolder(), longLeaseTime(), 0, 1)),
-                        8)
+                        Rounds.of(8, 64))
                 .map(Granted.class::isInstance)
                 .collectList());
         assertThat(granted).hasSameSizeAs(names).containsOnly(true);
     }
 
     private List<ListedPage> pass(String prefix) {
-        return operate(directory -> {
-            LockListing listing = directory.listing().orElseThrow();
-            return listing.list(prefix, null)
-                    .expand(step -> step.next() == null ? Mono.empty() : listing.list(prefix, step.next()))
-                    .collectList();
-        });
+        return operate(directory -> pass(directory, prefix));
+    }
+
+    private static Mono<List<ListedPage>> pass(LockDirectory directory, String prefix) {
+        LockListing listing = directory.listing().orElseThrow();
+        return listing.list(prefix, null)
+                .expand(step -> step.next() == null ? Mono.empty() : listing.list(prefix, step.next()))
+                .collectList();
     }
 
     private static Set<String> names(List<ListedPage> steps) {

@@ -175,8 +175,9 @@ public interface PermitsContract extends WaitQueueContract {
     /** Enqueues so many waiters that the sum of their claim times exceeds the test's time limit. */
     private List<Holder> lineUp(LockBackend client, String name) {
         WaitQueue its = client.waitQueue().orElseThrow();
-        List<Holder> waiters =
-                IntStream.range(0, 200).mapToObj(i -> newHolder()).toList();
+        List<Holder> waiters = IntStream.range(0, Rounds.of(200, 10))
+                .mapToObj(i -> newHolder())
+                .toList();
         waiters.forEach(waiter -> line(its, name, waiter));
         return waiters;
     }

@@ -37,8 +37,10 @@ interface ReleaseContract extends LockSubjectSource {
     @Test
     @DisplayName("C1: releasing a lost lease returns false and does not affect the next holder")
     default void saysThatTheLeaseHadBeenLost() {
-        try (Scene scene = new Scene(this)) {
-            Lease lease = scene.await(scene.client.acquire(scene.shortRequest().withoutRenewal()));
+        try (Scene scene = Scene.withSkippingClock(this)) {
+            Lease lease =
+                    scene.await(scene.client.acquire(scene.expiringRequest().withoutRenewal()));
+            scene.skipLeaseTime();
             scene.takeWhenFree(scene.request().leaseTime());
             assertThat(scene.await(lease.release())).isFalse();
             assertThat(scene.isFree()).isFalse();
@@ -170,6 +172,7 @@ interface ReleaseContract extends LockSubjectSource {
     @DisplayName("Work under one lock never overlaps, and its tokens increase")
     default void excludes() {
         try (Scene scene = new Scene(this)) {
+            int rounds = Rounds.of(40, 5);
             int[] counter = new int[1];
             List<Long> tokens = new ArrayList<>();
             Mono<Boolean> increment = scene.client.withLock(scene.request(), lease -> {
@@ -180,9 +183,9 @@ interface ReleaseContract extends LockSubjectSource {
                     return true;
                 });
             });
-            scene.awaitEnd(Flux.range(0, 40).flatMap(i -> increment, 40).then());
-            assertThat(counter[0]).isEqualTo(40);
-            assertThat(tokens).hasSize(40).isSorted().doesNotHaveDuplicates();
+            scene.awaitEnd(Flux.range(0, rounds).flatMap(i -> increment, rounds).then());
+            assertThat(counter[0]).isEqualTo(rounds);
+            assertThat(tokens).hasSize(rounds).isSorted().doesNotHaveDuplicates();
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
@@ -13,10 +14,14 @@ import io.reactivelock.spi.LockBackend;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
 
 /**
  * The fixture of a client test: one lock name, a client and its rivals behind a faulty network, and an observer with
@@ -26,6 +31,12 @@ final class Scene implements AutoCloseable {
     /** Longer than any wait in a contract, so a lock that becomes free during a test was released. */
     private static final Duration LONG = Duration.ofMinutes(2);
 
+    /** The time that any step may take, a little below the limit of {@link ContractTime#real()}. */
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    /** How long a lease of {@link #expiringRequest()} is valid. It ends within one wait even without a skip. */
+    static final Duration VALIDITY = Duration.ofMinutes(1);
+
     final String name = LockBackendContract.newName();
     final FaultyLockBackend network;
     final LockSubject client;
@@ -33,6 +44,7 @@ final class Scene implements AutoCloseable {
     private final LockBackend backend;
     private final LockSubjectSource source;
     private final ContractTime time;
+    private final SkippingClock clock;
     private final LockClientOptions options;
     private final List<LockSubject> rivals = new ArrayList<>();
     /** The holders for which the observer acquired the lock. */
@@ -43,18 +55,43 @@ final class Scene implements AutoCloseable {
     }
 
     Scene(LockSubjectSource source, UnaryOperator<LockClientOptions> options) {
+        this(source, source.time(), (defaults, clock) -> options.apply(defaults));
+    }
+
+    private Scene(
+            LockSubjectSource source,
+            ContractTime time,
+            BiFunction<LockClientOptions, Scheduler, LockClientOptions> options) {
         this.source = source;
-        this.time = source.time();
+        this.time = time;
+        Scheduler steady = time.options().scheduler().orElseGet(time::scheduler);
+        clock = new SkippingClock(steady);
         backend = source.backend();
-        network = FaultyLockBackend.around(new OpenBackend(backend), time.scheduler());
-        this.options = options.apply(time.options().backOff(Duration.ofMillis(5), Duration.ofMillis(100)));
+        LockBackend server = new OpenBackend(backend) {
+            /** Keeps skips from the backend, which may time the leases of others, as a server does. */
+            @Override
+            public void start(Scheduler scheduler) {
+                super.start(scheduler instanceof SkippingClock ? steady : scheduler);
+            }
+        };
+        network = FaultyLockBackend.around(server, time.scheduler());
+        this.options = options.apply(
+                time.options()
+                        .backOff(Duration.ofMillis(5), Duration.ofMillis(100))
+                        .disposeTimeout(PATIENCE),
+                clock);
         client = source.open(network, this.options);
         observer = source.backend();
     }
 
+    /** Returns a scene whose clients follow {@link #skip}. */
+    static Scene withSkippingClock(LockSubjectSource source) {
+        return new Scene(source, source.time(), LockClientOptions::scheduler);
+    }
+
     /** Returns a request with a lease time and a wait time that outlast the test. */
     LockRequest request() {
-        return LockRequest.of(name).leaseTime(LONG).waitTime(Duration.ofSeconds(90));
+        return LockRequest.of(name).leaseTime(LONG).waitTime(PATIENCE);
     }
 
     /** Returns a request with a lease that expires soon unless it is renewed. */
@@ -65,6 +102,44 @@ final class Scene implements AutoCloseable {
     /** Returns a request with frequent renewals and a lease long enough to survive a slow machine. */
     LockRequest renewingRequest() {
         return request().renewalInterval(source.leaseTime().dividedBy(5));
+    }
+
+    /** Returns a request with frequent renewals, whose lease is valid until {@link #skipLeaseTime()}. */
+    LockRequest expiringRequest() {
+        return renewingRequest().driftMargin(LONG.minus(VALIDITY)).waitTime(LONG.multipliedBy(5));
+    }
+
+    /** Moves the clients' clock forward. */
+    void skip(Duration skipped) {
+        clock.skip(skipped);
+    }
+
+    /** Lets every lease and every attempt in flight expire for the clients. The server keeps the lock. */
+    void skipLeaseTime() {
+        skip(LONG);
+    }
+
+    /** Returns a fault whose reply reaches the client after the validity of {@link #expiringRequest()}. */
+    LockFault lateReply() {
+        return clock.isUsed() ? LockFault.onReply(this::skipLeaseTime) : LockFault.delayReply(VALIDITY);
+    }
+
+    /**
+     * Acquires a lease that is not renewed, and soon expires on the server. A client refuses a grant that takes longer
+     * than its lease time, so a slow server gets a longer lease.
+     */
+    Lease acquiredUntilExpiry() {
+        for (Duration leaseTime = source.leaseTime(); ; leaseTime = leaseTime.multipliedBy(2)) {
+            long start = time.nanos();
+            try {
+                return await(client.acquire(
+                        request().withoutRenewal().leaseTime(leaseTime).waitTime(leaseTime)));
+            } catch (LockException e) {
+                if (time.nanos() - start < leaseTime.toNanos() || leaseTime.compareTo(VALIDITY) > 0) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Returns the operation that this client sends for an acquire. */
@@ -80,14 +155,20 @@ final class Scene implements AutoCloseable {
         time.await(value.then(Mono.just(true)));
     }
 
+    void awaitUntil(BooleanSupplier condition) {
+        await(Mono.fromSupplier(condition::getAsBoolean)
+                .filter(met -> met)
+                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5), time.scheduler())));
+    }
+
     Lease acquired() {
         return await(client.acquire(request()));
     }
 
     Duration elapsed(Runnable action) {
-        long start = time.nanos();
+        long start = clock.now(TimeUnit.NANOSECONDS);
         action.run();
-        return Duration.ofNanos(time.nanos() - start);
+        return Duration.ofNanos(clock.now(TimeUnit.NANOSECONDS) - start);
     }
 
     /**

@@ -9,6 +9,9 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal.Recheck;
 import java.time.Duration;
@@ -168,9 +171,17 @@ public interface WaitQueueContract extends LockBackendContract {
     @DisplayName("F2: a waiter that enqueues again after the expiry gets the lock without a signal")
     default void grantsAnExpiredLockToAWaiterThatAsksAgain() {
         String name = newName();
-        time().await(queue().enqueue(new AcquireCommand(name, newHolder(), leaseTime(), 0, 1), CHECK));
+        Holder holder = newHolder();
+        enter(name, holder);
         Holder waiter = newHolder();
         line(name, waiter);
+
+        // the lease becomes short only now, or it could end before the waiter has arrived
+        assertThat(time().await(backend()
+                        .renew(List.of(new Renewal(name, holder, leaseTime())))
+                        .single()))
+                .isInstanceOf(RenewalResult.Renewed.class);
+
         enterWhenFree(name, waiter);
     }
 
@@ -180,11 +191,18 @@ public interface WaitQueueContract extends LockBackendContract {
         String name = newName();
         Holder holder = newHolder();
         enter(name, holder);
-        time().await(queue().enqueue(commandOf(name, newHolder()), Duration.ofSeconds(1)));
-        Holder alive = newHolder();
-        line(name, alive);
-        release(name, holder);
-        enterWhenFree(name, alive);
+        LockBackend silent = another();
+        try {
+            time().await(silent.waitQueue().orElseThrow().enqueue(commandOf(name, newHolder()), Duration.ofSeconds(1)));
+            Holder alive = newHolder();
+            line(name, alive);
+
+            release(name, holder);
+
+            enterWhenFree(name, alive);
+        } finally {
+            time().await(silent.close().thenReturn(true));
+        }
     }
 
     @Test

@@ -26,6 +26,9 @@
  * <p>To test a client or an adapter, implement {@link io.reactivelock.testkit.LockClientContract},
  * {@link io.reactivelock.testkit.LockCancellationContract} and {@link io.reactivelock.testkit.LockQueueContract}.
  *
+ * <p>With the system property {@code reactivelock.delay}, which slows the servers of
+ * {@code reactive-lock-test-servers} down, the contracts with hundreds of calls run fewer rounds.
+ *
  * <p>{@link io.reactivelock.testkit.LeftoversExtension} fails test classes that leak buffers or threads. Nothing in
  * this package needs a server; {@code reactive-lock-test-servers} provides real ones.
  */

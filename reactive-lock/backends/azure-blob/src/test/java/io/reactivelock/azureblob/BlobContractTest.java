@@ -35,6 +35,7 @@ import reactor.core.scheduler.Schedulers;
 /** Azure's shortest lease is 15 seconds, and some tests wait for two leases to end. */
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("delayed")
 class BlobContractTest implements LockListingContract {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);

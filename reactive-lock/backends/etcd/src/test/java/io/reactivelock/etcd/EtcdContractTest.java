@@ -26,6 +26,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
+@Tag("delayed")
 class EtcdContractTest
         implements WaitQueueContract,
                 LossSignalsContract,

@@ -13,15 +13,13 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Runs the client's contracts on Hazelcast. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
+@Tag("delayed")
 class HazelcastClientContractTest implements LockCancellationContract {
     private static HazelcastInstance client;
 
-    /** Warms up, because the first call creates the CP group, which takes longer than the tests' leases last. */
     @BeforeAll
-    static void warm() {
+    static void open() {
         client = HazelcastCluster.shared().client();
-        HazelcastFixture.get(HazelcastFixture.backend(client)
-                .tryAcquire(HazelcastFixture.command("warm", HazelcastFixture.holder())));
     }
 
     @Override

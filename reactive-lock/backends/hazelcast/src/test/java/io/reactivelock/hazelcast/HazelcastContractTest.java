@@ -18,6 +18,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Runs the backend's contracts on a client, with a member as the second backend if one runs in this JVM. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
+@Tag("delayed")
 class HazelcastContractTest implements ForeignEntryContract, LockDirectoryContract {
     private static HazelcastInstance client;
     private static HazelcastLockBackend backend;

@@ -1,8 +1,5 @@
 package io.reactivelock.kubernetes;
 
-import static io.reactivelock.kubernetes.TestNamespace.granted;
-import static io.reactivelock.testkit.LockBackendContract.newHolder;
-
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testservers.KubernetesExtension;
@@ -16,14 +13,13 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @ExtendWith(KubernetesExtension.class)
 @Tag("nightly")
+@Tag("delayed")
 class KubernetesClientContractTest implements LockCancellationContract {
     private static TestNamespace namespace;
 
-    /** Warms up, because a JVM's first calls take longer than the tests' leases last. */
     @BeforeAll
     static void open() {
         namespace = new TestNamespace();
-        granted(namespace.backend(), "warm", newHolder());
     }
 
     @AfterAll

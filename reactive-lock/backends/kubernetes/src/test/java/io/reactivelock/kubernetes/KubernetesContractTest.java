@@ -18,6 +18,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @ExtendWith(KubernetesExtension.class)
 @Tag("full")
+@Tag("delayed")
 class KubernetesContractTest implements ForeignEntryContract, LockNotesContract, LockListingContract {
     private static TestNamespace namespace;
     private static LockBackend backend;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
+@Tag("delayed")
 class MongoContractTest implements ForeignEntryContract, LockNotesContract, LockListingContract {
     private static MongoFixture fixture;
 

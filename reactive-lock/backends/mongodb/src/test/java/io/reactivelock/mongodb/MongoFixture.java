@@ -27,8 +27,8 @@ final class MongoFixture implements AutoCloseable {
             admin.getDatabase("reactive_lock").getCollection("locks");
 
     /** Returns a backend with time limits that a busy machine does not reach. */
-    MongoLockBackend otherBackend() {
-        String address = server.connectionString();
+    static MongoLockBackend otherBackend() {
+        String address = MongoServer.shared().connectionString();
         String limits = "serverSelectionTimeoutMS=%1$d&connectTimeoutMS=%1$d&socketTimeoutMS=%1$d"
                 .formatted(PATIENCE.toMillis());
         return MongoLockBackend.create(address + (address.contains("?") ? "&" : "?") + limits);

@@ -7,7 +7,6 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LossSignalsContract;
 import io.reactivelock.testkit.WaitQueueContract;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,8 +26,7 @@ abstract class MySqlBackendContract implements WaitQueueContract, ForeignEntryCo
     @BeforeAll
     void open() {
         fixture = newFixture();
-        // longer than a call may take on a busy machine
-        backend = fixture.own(fixture.backend.claimTime(Duration.ofSeconds(5)));
+        backend = fixture.own(fixture.backend.claimTime(MySqlFixture.CLAIM));
     }
 
     @AfterAll
@@ -44,12 +42,6 @@ abstract class MySqlBackendContract implements WaitQueueContract, ForeignEntryCo
     @Override
     public LockBackend another() {
         return fixture.otherBackend();
-    }
-
-    /** Longer than two calls may take on a busy machine. */
-    @Override
-    public Duration leaseTime() {
-        return Duration.ofSeconds(2);
     }
 
     /** Sends the signal as a revocation does. */

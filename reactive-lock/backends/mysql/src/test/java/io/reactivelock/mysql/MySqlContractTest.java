@@ -5,6 +5,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("full")
+@Tag("delayed")
 class MySqlContractTest extends MySqlBackendContract {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

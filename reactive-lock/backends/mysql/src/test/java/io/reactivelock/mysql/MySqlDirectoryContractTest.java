@@ -5,7 +5,6 @@ import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testservers.MySqlExtension;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** The contracts of the directory of locks, and of notes. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
+@Tag("delayed")
 class MySqlDirectoryContractTest implements LockNotesContract, LockListingContract, DirectoryQueueContract {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
@@ -26,7 +26,7 @@ class MySqlDirectoryContractTest implements LockNotesContract, LockListingContra
     @BeforeAll
     static void open() {
         fixture = new MySqlFixture(MYSQL.server());
-        backend = fixture.own(fixture.backend.claimTime(Duration.ofSeconds(5)));
+        backend = fixture.own(fixture.backend.claimTime(MySqlFixture.CLAIM));
     }
 
     @AfterAll
@@ -47,11 +47,5 @@ class MySqlDirectoryContractTest implements LockNotesContract, LockListingContra
     @Override
     public int locksForSeveralSteps() {
         return DirectorySql.ROWS_PER_STEP + 1;
-    }
-
-    /** Longer than two calls may take on a busy machine. */
-    @Override
-    public Duration leaseTime() {
-        return Duration.ofSeconds(2);
     }
 }

@@ -17,6 +17,7 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlServer;
+import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -39,6 +40,9 @@ final class MySqlFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofMinutes(1);
     static final Duration LEASE = Duration.ofMinutes(10);
+
+    /** The longest claim time, for tests in which no hand-off may expire. */
+    static final Duration CLAIM = Duration.ofMinutes(1);
 
     /** The driver of all tests that name none: {@code -Dreactivelock.mysql.driver=mysql} selects r2dbc-mysql. */
     static final Function<MySqlDatabase, String> DRIVER =
@@ -68,9 +72,9 @@ final class MySqlFixture implements AutoCloseable {
         this.server = server;
         this.driver = driver;
         database = server.newDatabase();
-        pool = pool(factory(database), 16);
+        pool = pool(factory(database), ReplyDelay.rounds(16, 100));
         backend = otherBackend();
-        backend.createSchema().block(PATIENCE);
+        (ReplyDelay.isSet() ? backendOn(direct()) : backend).createSchema().block(PATIENCE);
     }
 
     /** Returns another client's backend over the same locks. */
@@ -178,14 +182,18 @@ final class MySqlFixture implements AutoCloseable {
 
     /** Runs statements in one new session, and commits them even if the server's default is not to. */
     void execute(String... statements) {
-        database.execute(Stream.concat(Stream.of("SET autocommit = 1"), Stream.of(statements))
+        direct().execute(Stream.concat(Stream.of("SET autocommit = 1"), Stream.of(statements))
                 .toArray(String[]::new));
     }
 
     /** Returns the first value of a query as text, or "" if it has no row. */
     String query(String sql) {
-        List<String> column = database.execute(sql);
+        List<String> column = direct().execute(sql);
         return column.isEmpty() ? "" : String.valueOf(column.get(0));
+    }
+
+    private MySqlDatabase direct() {
+        return database.at(server.direct().host(), server.direct().port());
     }
 
     static void await(String what, BooleanSupplier condition) {

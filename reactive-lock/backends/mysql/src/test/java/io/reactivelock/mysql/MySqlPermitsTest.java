@@ -8,7 +8,6 @@ import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testkit.PermitHandOffContract;
 import io.reactivelock.testkit.PermitLocks;
 import io.reactivelock.testservers.MySqlExtension;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the contracts of permits, and the contracts of locks on a single permit with a limit of one. */
 @Tag("full")
+@Tag("delayed")
 class MySqlPermitsTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
@@ -29,7 +29,7 @@ class MySqlPermitsTest {
     @BeforeAll
     static void open() {
         fixture = new MySqlFixture(MYSQL.server());
-        permits = PermitLocks.of(fixture.own(fixture.backend.claimTime(Duration.ofSeconds(5))));
+        permits = PermitLocks.of(fixture.own(fixture.backend.claimTime(MySqlFixture.CLAIM)));
     }
 
     @AfterAll
@@ -54,12 +54,6 @@ class MySqlPermitsTest {
         public int locksForSeveralSteps() {
             return DirectorySql.ROWS_PER_STEP + 1;
         }
-
-        /** Longer than two calls may take on a busy machine. */
-        @Override
-        public Duration leaseTime() {
-            return Duration.ofSeconds(2);
-        }
     }
 
     @Nested
@@ -69,11 +63,6 @@ class MySqlPermitsTest {
         @Override
         public LockBackend backend() {
             return PermitLocks.of(fixture.otherBackend());
-        }
-
-        @Override
-        public Duration leaseTime() {
-            return Duration.ofSeconds(4);
         }
     }
 }

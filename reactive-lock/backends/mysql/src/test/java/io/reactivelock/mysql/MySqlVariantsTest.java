@@ -9,7 +9,6 @@ import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
@@ -54,6 +53,7 @@ class MySqlVariantsTest {
         }
 
         @Nested
+        @Tag("delayed")
         class MysqlDriver extends MySqlBackendContract {
             @Override
             MySqlFixture newFixture() {
@@ -117,11 +117,6 @@ class MySqlVariantsTest {
             @AfterAll
             void close() {
                 fixture.close();
-            }
-
-            @Override
-            public Duration leaseTime() {
-                return Duration.ofSeconds(4);
             }
 
             @Override

@@ -9,15 +9,16 @@ import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.WaitQueueContract;
 import io.reactivelock.testservers.PostgresExtension;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("delayed")
 class PostgresContractTest
         implements WaitQueueContract,
                 LockNotesContract,
@@ -33,8 +34,7 @@ class PostgresContractTest
     @BeforeAll
     static void open() {
         fixture = new PostgresFixture(POSTGRES.server());
-        backend = fixture.otherBackend()
-                .claimTime(Duration.ofSeconds(5)); // longer than a call may take on a busy machine
+        backend = fixture.otherBackend().claimTime(PostgresFixture.CLAIM);
     }
 
     @AfterAll
@@ -56,12 +56,6 @@ class PostgresContractTest
     @Override
     public int locksForSeveralSteps() {
         return DirectorySql.ROWS_PER_STEP + 1;
-    }
-
-    /** Longer than two calls may take on a busy machine. */
-    @Override
-    public Duration leaseTime() {
-        return Duration.ofSeconds(2);
     }
 
     /** Rows that never expire. No client writes such a row, but an operator may lock one by hand. */

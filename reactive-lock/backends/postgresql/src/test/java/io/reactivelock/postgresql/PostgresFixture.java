@@ -12,6 +12,7 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.testservers.PostgresServer;
+import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +29,9 @@ final class PostgresFixture implements AutoCloseable {
     static final Duration CHECK = Duration.ofSeconds(1);
     static final Duration LEASE = Duration.ofSeconds(30);
 
+    /** The longest claim time, for tests in which no hand-off may expire. */
+    static final Duration CLAIM = Duration.ofMinutes(1);
+
     final PostgresServer server;
     final String schema = "locks_" + UUID.randomUUID().toString().replace("-", "");
     final ConnectionPool pool;
@@ -36,9 +40,9 @@ final class PostgresFixture implements AutoCloseable {
 
     PostgresFixture(PostgresServer server) {
         this.server = server;
-        admin = pool(factory(), 1);
+        admin = pool(factory(server.direct().host(), server.direct().port(), Map.of()), 1);
         execute("CREATE SCHEMA " + schema);
-        pool = pool(factory(), 16);
+        pool = pool(factory(), ReplyDelay.rounds(16, 100));
         backend = otherBackend();
         backend.createSchema().block(PATIENCE);
     }

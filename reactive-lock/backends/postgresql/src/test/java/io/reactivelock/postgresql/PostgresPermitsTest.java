@@ -8,7 +8,6 @@ import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testkit.PermitHandOffContract;
 import io.reactivelock.testkit.PermitLocks;
 import io.reactivelock.testservers.PostgresExtension;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the contracts of permits, and the contracts of locks on a single permit with a limit of one. */
+@Tag("delayed")
 class PostgresPermitsTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -28,7 +28,7 @@ class PostgresPermitsTest {
     @BeforeAll
     static void open() {
         fixture = new PostgresFixture(POSTGRES.server());
-        permits = PermitLocks.of(fixture.otherBackend().claimTime(Duration.ofSeconds(5)));
+        permits = PermitLocks.of(fixture.otherBackend().claimTime(PostgresFixture.CLAIM));
     }
 
     @AfterAll
@@ -54,12 +54,6 @@ class PostgresPermitsTest {
         public int locksForSeveralSteps() {
             return DirectorySql.ROWS_PER_STEP + 1;
         }
-
-        /** Longer than two calls may take on a busy machine. */
-        @Override
-        public Duration leaseTime() {
-            return Duration.ofSeconds(2);
-        }
     }
 
     @Nested
@@ -69,11 +63,6 @@ class PostgresPermitsTest {
         @Override
         public LockBackend backend() {
             return PermitLocks.of(fixture.otherBackend());
-        }
-
-        @Override
-        public Duration leaseTime() {
-            return Duration.ofSeconds(4);
         }
     }
 }

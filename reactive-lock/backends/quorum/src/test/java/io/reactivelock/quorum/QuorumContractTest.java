@@ -6,6 +6,7 @@ import io.reactivelock.testkit.ContractTime;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testservers.RedisServer;
+import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -70,6 +71,7 @@ class QuorumContractTest {
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
     @Tag("full")
+    @Tag("delayed")
     class OfThreeRedisServers implements LockNotesContract {
         private static List<RedisServer> servers = List.of();
         private static LockBackend backend;
@@ -100,8 +102,9 @@ class QuorumContractTest {
     /** Returns a quorum with a reply timeout that suits a busy machine. */
     static LockBackend onRedis(List<RedisServer> servers) {
         return QuorumLockBackend.of(servers.stream()
-                        .map(server -> RedisLockBackend.create(server.uri()))
+                        .map(server ->
+                                RedisLockBackend.create("redis://" + ReplyDelay.address(server.host(), server.port())))
                         .toArray(LockBackend[]::new))
-                .replyTimeout(Duration.ofSeconds(10));
+                .replyTimeout(Duration.ofMinutes(1));
     }
 }

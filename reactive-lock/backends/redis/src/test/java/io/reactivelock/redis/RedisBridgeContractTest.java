@@ -15,6 +15,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The contracts on a backend that takes each lock in both key formats. */
 @Tag("full")
+@Tag("delayed")
 class RedisBridgeContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on Redis, with signals and with polling. */
+@Tag("delayed")
 class RedisClientContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -10,11 +10,13 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("delayed")
 class RedisContractTest implements WaitQueueContract, LockNotesContract, ForeignEntryContract, RedisDirectoryContract {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

@@ -6,7 +6,6 @@ import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testkit.PermitHandOffContract;
 import io.reactivelock.testkit.PermitLocks;
 import io.reactivelock.testservers.RedisExtension;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Permits pass their own contracts, and with a limit of one also the contracts of locks. */
+@Tag("delayed")
 class RedisPermitsTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
@@ -53,12 +53,6 @@ class RedisPermitsTest {
         @Override
         public LockBackend backend() {
             return PermitLocks.of(fixture.otherBackend());
-        }
-
-        /** Longer than any pause of a busy machine. */
-        @Override
-        public Duration leaseTime() {
-            return Duration.ofSeconds(3);
         }
     }
 }

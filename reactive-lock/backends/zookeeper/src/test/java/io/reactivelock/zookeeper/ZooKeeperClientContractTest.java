@@ -13,15 +13,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Runs the contracts of the lock client on ZooKeeper. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
+@Tag("delayed")
 class ZooKeeperClientContractTest implements LockCancellationContract, LockQueueContract {
     @RegisterExtension
     static final ZooKeeperExtension ZOOKEEPER = new ZooKeeperExtension();
-
-    /** Leaves time for the session that each test opens and closes. */
-    @Override
-    public Duration leaseTime() {
-        return Duration.ofSeconds(4);
-    }
 
     @Override
     public LockBackend backend() {

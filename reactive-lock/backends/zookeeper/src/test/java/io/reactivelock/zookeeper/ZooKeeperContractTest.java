@@ -35,6 +35,7 @@ import reactor.util.retry.Retry;
 
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
+@Tag("delayed")
 class ZooKeeperContractTest
         implements WaitQueueContract,
                 ForeignEntryContract,
@@ -45,8 +46,8 @@ class ZooKeeperContractTest
     @RegisterExtension
     static final ZooKeeperExtension ZOOKEEPER = new ZooKeeperExtension();
 
-    /** Allows leases of up to three minutes. */
-    private static final Duration SESSION = Duration.ofMinutes(4);
+    /** Allows leases of up to seven minutes. */
+    private static final Duration SESSION = Duration.ofMinutes(10);
 
     private static ZooKeeperFixture fixture;
     private static ZooKeeperLockBackend backend;
@@ -74,16 +75,10 @@ class ZooKeeperContractTest
         return ZooKeeperLockBackend.create(ZOOKEEPER.ensemble().connectString()).sessionTimeout(SESSION);
     }
 
-    /** Longer than two calls may take on a busy machine. */
-    @Override
-    public Duration leaseTime() {
-        return Duration.ofSeconds(2);
-    }
-
     /** Outlasts a test, and stays well below the session's limit. */
     @Override
     public Duration longLeaseTime() {
-        return Duration.ofMinutes(1);
+        return Duration.ofMinutes(3);
     }
 
     @Override
@@ -102,8 +97,9 @@ class ZooKeeperContractTest
         ZooKeeperLockBackend operator = ZooKeeperLockBackend.create(
                 (timeout, watcher) -> new ZooKeeper(ZOOKEEPER.ensemble().connectString(), 4_000, watcher));
         LockDirectory directory = operator.directory().orElseThrow();
-        // A slow machine can miss such a short session.
-        Retry again = Retry.max(10);
+        // A slow machine can miss such a short session. The operator then asks again, as its error tells it to.
+        Retry again =
+                Retry.indefinitely().filter(e -> e instanceof LockBackendException failure && failure.isTransient());
         ListedHold hold =
                 time().await(directory.inspect(name).retryWhen(again)).holds().get(0);
 
