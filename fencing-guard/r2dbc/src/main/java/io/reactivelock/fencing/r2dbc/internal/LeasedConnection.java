@@ -14,7 +14,6 @@ import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
-import io.reactivelock.fencing.internal.Waits;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
@@ -110,7 +109,6 @@ final class LeasedConnection {
     @Nullable
     Object exposing(@Nullable Object ofDriver) {
         notes.expose();
-        gate().waits().mayBeHeldUp();
         return ofDriver;
     }
 
@@ -262,9 +260,8 @@ final class LeasedConnection {
 
     /** Reads a result after its turn. r2dbc-postgresql sends a bound statement only then, so it needs a new turn. */
     Flux<Object> readLate(Object result, Publisher<?> request, UserStatement statement) {
-        Waits waits = gate().waits();
         return session().pool().isMySql() || statement.boundary() != null
-                ? Delays.holding(waits, request)
+                ? Flux.from(request)
                 : send(result, request, statement);
     }
 

@@ -36,7 +36,6 @@ final class LeasedHandle extends Handle {
     @Override
     protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
         String name = method.getName();
-        Delays.noteStreams(connection.gate().waits(), arguments);
         if (!(target instanceof Connection real)) {
             if (name.equals("add") && target instanceof Batch) {
                 statement = connection.read(statement, arguments[0]);

@@ -40,8 +40,6 @@ final class R2dbcHandle extends Handle {
     /** Whether this statement has several sets of parameters. */
     private volatile boolean isSeries;
 
-    private Delays.@Nullable Unread unread;
-
     private R2dbcHandle(Object target, Gate gate, SqlSession<?> session, Gate.@Nullable Request execution) {
         super(target, gate);
         this.session = session;
@@ -72,21 +70,15 @@ final class R2dbcHandle extends Handle {
         } else if (name.equals("add")) {
             isSeries = true;
         }
-        Object value = method.invoke(receiver, Delays.noted(gate.waits(), method, arguments));
+        Object value = method.invoke(receiver, arguments);
         if (value == null || value == target || name.equals("getNotifications")) {
             return value;
         }
         if (value instanceof Publisher<?> request) {
             return like(request, new GatedRequest(request, this));
         }
-        R2dbcHandle inner = new R2dbcHandle(value, gate, session, execution);
-        inner.unread = unread;
-        Object lent = inner.proxy(INTERFACES);
-        if (fits(lent, method, arguments)) {
-            return lent;
-        }
-        gate.waits().mayBeHeldUp();
-        return value;
+        Object lent = new R2dbcHandle(value, gate, session, execution).proxy(INTERFACES);
+        return fits(lent, method, arguments) ? lent : value;
     }
 
     /** Returns a request of a driver's object that passes the gate of an application's transaction. */
@@ -119,17 +111,12 @@ final class R2dbcHandle extends Handle {
     }
 
     Gate.Request admit() {
-        if (unread != null) {
-            unread.read();
-        }
         return gate.admit(execution);
     }
 
     /** Returns the stand-in for a result that this statement has emitted. */
     Object result(Object value, Gate.Request emittedBy) {
-        R2dbcHandle result = new R2dbcHandle(value, gate, session, emittedBy);
-        result.unread = new Delays.Unread(gate.waits());
-        return result.proxy(INTERFACES);
+        return new R2dbcHandle(value, gate, session, emittedBy).proxy(INTERFACES);
     }
 
     /** Tells whether this object's publishers emit results. The values of a result belong to the user. */

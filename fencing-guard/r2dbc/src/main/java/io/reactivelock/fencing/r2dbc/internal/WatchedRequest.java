@@ -37,11 +37,8 @@ final class WatchedRequest extends Handle {
     private final Execution execution;
     private final Sinks.Empty<Void> release;
 
-    private final Delays.Unread unread;
-
-    private WatchedRequest(Object result, Execution execution, Sinks.Empty<Void> release, Delays.Unread unread) {
+    private WatchedRequest(Object result, Execution execution, Sinks.Empty<Void> release) {
         super(result, execution.gate);
-        this.unread = unread;
         this.execution = execution;
         this.release = release;
     }
@@ -81,8 +78,7 @@ final class WatchedRequest extends Handle {
             Sinks.Empty<Void> previous = last;
             last = Sinks.empty();
             previous.tryEmitEmpty();
-            Result held = (Result) new WatchedRequest(result, this, last, new Delays.Unread(gate.waits()))
-                    .proxy(R2dbcHandle.INTERFACES);
+            Result held = (Result) new WatchedRequest(result, this, last).proxy(R2dbcHandle.INTERFACES);
             if (sink.isCancelled()) {
                 Flux.from(held.getRowsUpdated()).onErrorComplete().subscribe(); // unread rows stall the connection
             } else {
@@ -157,15 +153,14 @@ final class WatchedRequest extends Handle {
 
     @Override
     protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
-        Object value = method.invoke(target, Delays.noted(gate.waits(), method, notingErrors(method, arguments)));
+        Object value = method.invoke(target, notingErrors(method, arguments));
         if (value instanceof Result filtered) {
-            return new WatchedRequest(filtered, execution, release, unread).proxy(R2dbcHandle.INTERFACES);
+            return new WatchedRequest(filtered, execution, release).proxy(R2dbcHandle.INTERFACES);
         }
         if (!(value instanceof Publisher<?> request)) {
             return value;
         }
         return R2dbcHandle.like(request, Flux.defer(() -> {
-            unread.read();
             if (gate.isRevoked()) {
                 return release.asMono().thenMany(execution.connection.readLate(target, request, execution.statement));
             }
