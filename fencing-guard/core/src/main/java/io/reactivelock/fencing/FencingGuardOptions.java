@@ -12,11 +12,17 @@ public final class FencingGuardOptions {
     private static final Duration MIN = Duration.ofMillis(1);
     private static final Duration MAX = Duration.ofDays(1);
     private static final FencingGuardOptions DEFAULTS = new FencingGuardOptions(
-            Duration.ofSeconds(5), Duration.ofSeconds(30), Duration.ofSeconds(30), 3, FencingGuardObserver.NONE);
+            Duration.ofSeconds(5),
+            Duration.ofSeconds(30),
+            Duration.ofSeconds(30),
+            Duration.ofMinutes(5),
+            3,
+            FencingGuardObserver.NONE);
 
     private final Duration lockTimeout;
     private final Duration idleInTransactionTimeout;
     private final Duration replyTimeout;
+    private final Duration silenceLimit;
     private final int grants;
     private final FencingGuardObserver observer;
 
@@ -24,11 +30,13 @@ public final class FencingGuardOptions {
             Duration lockTimeout,
             Duration idleInTransactionTimeout,
             Duration replyTimeout,
+            Duration silenceLimit,
             int grants,
             FencingGuardObserver observer) {
         this.lockTimeout = lockTimeout;
         this.idleInTransactionTimeout = idleInTransactionTimeout;
         this.replyTimeout = replyTimeout;
+        this.silenceLimit = silenceLimit;
         this.grants = grants;
         this.observer = observer;
         if (replyTimeout.compareTo(lockTimeout) <= 0) {
@@ -54,7 +62,7 @@ public final class FencingGuardOptions {
      */
     public FencingGuardOptions lockTimeout(Duration value) {
         return new FencingGuardOptions(
-                require("lock timeout", value), idleInTransactionTimeout, replyTimeout, grants, observer);
+                require("lock timeout", value), idleInTransactionTimeout, replyTimeout, silenceLimit, grants, observer);
     }
 
     /**
@@ -73,7 +81,12 @@ public final class FencingGuardOptions {
      */
     public FencingGuardOptions idleInTransactionTimeout(Duration value) {
         return new FencingGuardOptions(
-                lockTimeout, require("idle-in-transaction timeout", value), replyTimeout, grants, observer);
+                lockTimeout,
+                require("idle-in-transaction timeout", value),
+                replyTimeout,
+                silenceLimit,
+                grants,
+                observer);
     }
 
     /**
@@ -88,7 +101,31 @@ public final class FencingGuardOptions {
      */
     public FencingGuardOptions replyTimeout(Duration value) {
         return new FencingGuardOptions(
-                lockTimeout, idleInTransactionTimeout, require("reply timeout", value), grants, observer);
+                lockTimeout, idleInTransactionTimeout, require("reply timeout", value), silenceLimit, grants, observer);
+    }
+
+    /**
+     * Sets how long a call under a lock may show no sign of life before the guard closes its connection. The default is
+     * 5 minutes. The limit also ends a holder's wait for a connection of its pool. It applies to the guards for
+     * PostgreSQL and MySQL, and to the connections that they fence.
+     *
+     * <p>A statement may run for longer: the limit starts again whenever the server shows its session at work, or rows
+     * arrive. The guard asks the server at most every 10 s, so a limit below 15 s can also end a working statement. A
+     * connection that TCP proves dead is closed sooner, whatever this limit is.
+     *
+     * <p>If it is too short, a healthy call without a visible sign of life fails, such as one long upload over JDBC. If
+     * it is too long, a holder behind a proxy that has lost its server keeps the lock for that long.
+     *
+     * @param value from 1 s to 1 day, or zero for no limit
+     * @return a changed copy
+     */
+    public FencingGuardOptions silenceLimit(Duration value) {
+        if (!Objects.requireNonNull(value, "silence limit").isZero()
+                && (value.compareTo(Duration.ofSeconds(1)) < 0 || value.compareTo(MAX) > 0)) {
+            throw new IllegalArgumentException(
+                    "silence limit must be from 1s to 1 day, or zero for no limit, but was " + Texts.duration(value));
+        }
+        return new FencingGuardOptions(lockTimeout, idleInTransactionTimeout, replyTimeout, value, grants, observer);
     }
 
     /**
@@ -102,7 +139,8 @@ public final class FencingGuardOptions {
         if (value < 1) {
             throw new IllegalArgumentException("grants must be 1 or more, but was " + value);
         }
-        return new FencingGuardOptions(lockTimeout, idleInTransactionTimeout, replyTimeout, value, observer);
+        return new FencingGuardOptions(
+                lockTimeout, idleInTransactionTimeout, replyTimeout, silenceLimit, value, observer);
     }
 
     /**
@@ -113,7 +151,12 @@ public final class FencingGuardOptions {
      */
     public FencingGuardOptions observer(FencingGuardObserver value) {
         return new FencingGuardOptions(
-                lockTimeout, idleInTransactionTimeout, replyTimeout, grants, Objects.requireNonNull(value, "observer"));
+                lockTimeout,
+                idleInTransactionTimeout,
+                replyTimeout,
+                silenceLimit,
+                grants,
+                Objects.requireNonNull(value, "observer"));
     }
 
     /** {@return the longest wait for a row lock} */
@@ -129,6 +172,11 @@ public final class FencingGuardOptions {
     /** {@return the longest wait for a connection or a reply} */
     public Duration replyTimeout() {
         return replyTimeout;
+    }
+
+    /** {@return the longest time without a sign of life for a call under a lock, or zero for no limit} */
+    public Duration silenceLimit() {
+        return silenceLimit;
     }
 
     /** {@return the maximum number of grants for one call of {@code withLock}} */

@@ -78,7 +78,6 @@ final class Database {
         if (waits == null) {
             waits = notes.keep(watch.on(JdbcSession.ofCaller(pool, real)));
         }
-        waits.under(leases.get(leases.size() - 1).lease()::remaining);
         waits.hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
         return waits;
     }

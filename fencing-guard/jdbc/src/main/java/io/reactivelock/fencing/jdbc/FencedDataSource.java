@@ -16,8 +16,7 @@ record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements Data
     public Connection getConnection() throws SQLException {
         Database database = guard.lazyDatabase().known();
         List<BoundLease> leases = ThreadLeases.fencedBy(pool);
-        return guard.fenced(
-                database == null || leases.isEmpty() ? pool.getConnection() : PoolWait.borrow(database, leases));
+        return guard.fenced(database == null || leases.isEmpty() ? pool.getConnection() : PoolWait.borrow(database));
     }
 
     @Override

@@ -16,7 +16,6 @@ import java.io.EOFException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -57,7 +56,8 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         this.borrowers = borrowers;
     }
 
-    DataSource source() {
+    @Override
+    public DataSource source() {
         return source;
     }
 
@@ -101,16 +101,6 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return outside;
     }
 
-    @Override
-    public boolean bypassesPool() {
-        return outside != null;
-    }
-
-    @Override
-    public boolean mayRoute() {
-        return mayRoute;
-    }
-
     /** Returns a name for the database behind a connection, which differs only between the targets of a router. */
     String place(Connection connection) throws SQLException {
         return mayRoute ? String.valueOf(connection.getMetaData().getURL()) : "";
@@ -119,11 +109,6 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     /** Returns the {@link #place} of the guard's own last call. */
     String ownPlace() {
         return ownPlace;
-    }
-
-    @Override
-    public void replaceIdle() {
-        JdbcCalls.THREADS.execute(() -> Optional.ofNullable(findOutside()).ifPresent(OutsidePool::replaceIdle));
     }
 
     private Mono<SqlSession<JdbcSession>> open(Executor threads, Call<Connection> connect) {

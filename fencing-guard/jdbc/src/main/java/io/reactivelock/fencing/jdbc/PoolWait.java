@@ -1,15 +1,13 @@
 package io.reactivelock.fencing.jdbc;
 
-import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.fencing.internal.Waits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
-import java.util.List;
 
 /**
- * A holder's wait for a connection of its pool. A pool waits for its whole timeout if the server is unreachable, and the
- * lock would stay taken meanwhile. The watch interrupts the thread after a lease time instead.
+ * A holder's wait for a connection of its pool. Some pools wait without a limit, and the lock would stay taken
+ * meanwhile. The watch therefore interrupts the thread at the silence limit.
  */
 final class PoolWait {
 
@@ -21,16 +19,15 @@ final class PoolWait {
 
     private PoolWait() {}
 
-    static Connection borrow(Database database, List<BoundLease> leases) throws SQLException {
+    static Connection borrow(Database database) throws SQLException {
         PoolWait own = new PoolWait();
         Waits waits = database.watch().forConnection(own::interrupt);
-        waits.under(leases.get(leases.size() - 1).lease()::remaining);
         waits.begin(Waits.FOR_SERVER);
         try {
             return database.pool().source().getConnection();
         } catch (SQLException e) {
             throw waits.isGivenUp()
-                    ? new SQLTransientConnectionException("no connection: the server does not answer", "08001", e)
+                    ? new SQLTransientConnectionException("no connection within the silenceLimit", "08001", e)
                     : e;
         } finally {
             waits.end(Waits.FOR_SERVER);

@@ -38,7 +38,7 @@ final class CountedRequest<T> extends Operators.DeferredSubscription implements 
     void giveUp() {
         if (end(true)) {
             super.cancel();
-            actual.onError(new TimeoutException("the server does not answer"));
+            actual.onError(new TimeoutException("no connection within the silenceLimit"));
         }
     }
 

@@ -5,14 +5,12 @@ import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.ReplyTimeouts;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -134,10 +132,9 @@ public final class FencedLeases<C> {
             return guard.runner().timeouts();
         }
 
-        /** Fails a request for a connection if the server stays unreachable for the time of a lease. */
+        /** Fails a request for a connection at the silence limit. */
         public <T> Mono<T> limit(Mono<T> borrow) {
-            Supplier<Duration> lease = Leases.innermost(context);
-            return lease == null ? borrow : guard.runner().watch().limit(borrow, lease);
+            return guard.runner().watch().limit(borrow);
         }
 
         /** Tells whether one of the leases was released or lost. */

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /** A guard's way to find the lease of a token. */
@@ -25,26 +24,6 @@ public interface Leases {
     /** Returns a reading of the time that the lease has left, or null if the lease is unknown. */
     @Nullable
     Supplier<Duration> remaining(ContextView context, FencingToken token);
-
-    /** Returns a reading of the lease that a call runs under, or null if its Context shows none. */
-    static @Nullable Supplier<Duration> innermost(ContextView context) {
-        Supplier<Duration> ofGuard = context.getOrDefault(Leases.class, null);
-        return ofGuard != null
-                ? ofGuard
-                : Lease.current(context)
-                        .map(lease -> weakly(lease, Lease::remaining))
-                        .orElse(null);
-    }
-
-    /** Shows a token's lease to {@link #innermost}, for an API whose leases are not in the Context. */
-    default <T> Mono<T> under(FencingToken token, Mono<T> call) {
-        return this == IN_CONTEXT
-                ? call
-                : call.contextWrite(context -> {
-                    Supplier<Duration> lease = remaining(context, token);
-                    return lease == null ? context : context.put(Leases.class, lease);
-                });
-    }
 
     /** Reads through a weak reference, because an abandoned lease must stop its renewals. (C9) */
     static <L> Supplier<Duration> weakly(L lease, Function<L, Duration> remaining) {

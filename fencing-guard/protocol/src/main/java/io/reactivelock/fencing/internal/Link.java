@@ -157,11 +157,11 @@ public final class Link<C> extends Borrowed {
     }
 
     /**
-     * Tells whether the call has met a dead connection, and can start again on another. After a timeout or with an
-     * unreachable server it does not, because each repeat could make the caller wait as long again. (A13)
+     * Tells whether the call has met a dead connection, and can start again on another. After a timeout or a long
+     * silence it does not, because each repeat could make the caller wait as long again. (A13)
      */
     boolean isToRepeat() {
-        return isRepeatable && isLost && !isSilent && !waits.isUnreachable() && !isCancelled();
+        return isRepeatable && isLost && !isSilent && !waits.isGivenUp() && !isCancelled();
     }
 
     /** Notes that the commit is on its way, so that a dialect can keep interrupts away from it. */

@@ -2,18 +2,22 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.sql.internal.Borrowed;
 import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
-/** A connection over which the watch asks about another one. It is closed after any error. */
+/** A connection over which the watch asks about another one. It is closed after an unexpected error. */
 public final class Probe extends Borrowed {
 
     private final SqlSession<?> session;
     private final ReplyTimeouts timeouts;
+    private final ToIntFunction<Throwable> numbers;
 
-    Probe(SqlSession<?> session, ReplyTimeouts timeouts) {
+    Probe(SqlSession<?> session, ReplyTimeouts timeouts, ToIntFunction<Throwable> numbers) {
         this.session = session;
         this.timeouts = timeouts;
+        this.numbers = numbers;
     }
 
     public Line line() {
@@ -22,6 +26,18 @@ public final class Probe extends Borrowed {
 
     public Mono<Reply> send(String sql) {
         return timeouts.limit(session.send(Sql.of(sql))).doOnError(e -> markUnusable());
+    }
+
+    /**
+     * Sends a statement whose refusal is an answer, and emits the number of its error, if it has one.
+     *
+     * @param keepsSession tells whether the session goes on after an error
+     */
+    public Mono<Integer> errorOf(String sql, Predicate<Throwable> keepsSession) {
+        return timeouts.limit(session.send(Sql.of(sql)))
+                .then(Mono.<Integer>empty())
+                .doOnError(keepsSession.negate(), e -> markUnusable())
+                .onErrorResume(e -> Mono.just(numbers.applyAsInt(e)));
     }
 
     @Override

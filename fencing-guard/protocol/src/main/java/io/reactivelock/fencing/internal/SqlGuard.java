@@ -261,7 +261,7 @@ public final class SqlGuard<C> {
     }
 
     private <T> Mono<T> outside(String resource, FencingToken token, String what, Mono<T> call) {
-        return outside(resource, what, leases.under(token, unblocking(call, resource, token)));
+        return outside(resource, what, unblocking(call, resource, token));
     }
 
     /**

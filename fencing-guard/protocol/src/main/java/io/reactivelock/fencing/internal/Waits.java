@@ -1,11 +1,11 @@
 package io.reactivelock.fencing.internal;
 
-import java.time.Duration;
+import io.reactivelock.sql.internal.Wire;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
@@ -24,20 +24,17 @@ public final class Waits {
     private final Consumer<Waits> onBusy;
     private final Consumer<Waits> onIdle;
 
-    private volatile @Nullable Supplier<Duration> lease;
     private volatile BooleanSupplier isLost = () -> false;
-    private volatile boolean mayBeHeldUp;
     private volatile boolean isGivenUp;
-    private volatile boolean isUnreachable;
 
     // Guarded by this
     private final List<Wait> open = new ArrayList<>(2);
-    private int holds;
 
-    /** Counts ended calls and holds, so that the watch does not take a series of short calls for one long wait. */
+    /** Counts ended calls, so that the watch does not take a series of short calls for one long wait. */
     private long moves;
 
     /**
+     * @param giveUp ends a wait for a connection, which has no line to cut
      * @param onBusy gets this object when its first call begins, and {@code onIdle} when its last one has ended
      */
     Waits(@Nullable Line line, Runnable giveUp, Consumer<Waits> onBusy, Consumer<Waits> onIdle) {
@@ -68,20 +65,10 @@ public final class Waits {
         default long progress() {
             return 0;
         }
-
-        /** Tells whether the arrival of a long reply would show, in {@link #progress} or at the socket. */
-        default boolean showsProgress() {
-            return true;
-        }
-
-        /** Tells whether the call may be sending for a long time without showing that. */
-        default boolean mayBeSending() {
-            return false;
-        }
     }
 
-    /** The state of the calls at one moment. */
-    record Glance(boolean needsServer, long progress, boolean showsProgress, boolean mayBeHeldUp) {}
+    /** The state of the calls at one moment. Two glances are equal if nothing has moved between them. */
+    record Glance(boolean needsServer, long moves, long progress) {}
 
     public synchronized void begin(Wait wait) {
         open.add(wait);
@@ -107,25 +94,11 @@ public final class Waits {
         };
     }
 
-    /** Notes that the application has something that the connection waits for, such as a result that it has not read. */
-    public synchronized void hold() {
-        holds++;
-    }
+    public void hold() {}
 
-    public synchronized void release() {
-        holds--;
-        moves++;
-    }
+    public void release() {}
 
-    /** Notes that the application can keep the server waiting unseen, as with a stream that it feeds to a statement. */
-    public void mayBeHeldUp() {
-        mayBeHeldUp = true;
-    }
-
-    /** Sets the time that the lease of the calls has left. */
-    public void under(@Nullable Supplier<Duration> remaining) {
-        lease = remaining;
-    }
+    public void mayBeHeldUp() {}
 
     /** Sets the test for a lost lease, whose thread then waits only briefly for a server that does not answer. */
     public void hurryIf(BooleanSupplier isLeaseLost) {
@@ -137,26 +110,26 @@ public final class Waits {
         return isGivenUp;
     }
 
-    /** Tells whether the watch has ended the connection because no other one reaches the server either. */
     boolean isUnreachable() {
-        return isUnreachable;
+        return isGivenUp;
     }
 
     /** The calls are asked outside the monitor, because they read the state of drivers and threads. */
     Glance glance() {
         List<Wait> calls;
-        long progress;
-        boolean isHeld;
+        long ended;
         synchronized (this) {
             calls = List.copyOf(open);
-            progress = moves;
-            isHeld = holds > 0;
+            ended = moves;
         }
+        if (isGivenUp
+                || calls.stream().noneMatch(Wait::needsServer)
+                || calls.stream().anyMatch(Wait::holdsUp)) {
+            return new Glance(false, ended, 0);
+        }
+        long traffic = wire().map(Wire::traffic).orElse(0L);
         return new Glance(
-                calls.stream().anyMatch(Wait::needsServer) && calls.stream().noneMatch(Wait::holdsUp),
-                progress + calls.stream().mapToLong(Wait::progress).sum(),
-                calls.stream().allMatch(Wait::showsProgress),
-                mayBeHeldUp || isHeld || calls.stream().anyMatch(Wait::mayBeSending));
+                true, ended, traffic + calls.stream().mapToLong(Wait::progress).sum());
     }
 
     /** Returns the connection, or null for a wait for one. */
@@ -165,19 +138,29 @@ public final class Waits {
         return line;
     }
 
-    @Nullable
-    Duration remainingLease() {
-        Supplier<Duration> remaining = lease;
-        return remaining == null ? null : remaining.get();
+    Optional<Wire> wire() {
+        return line == null ? Optional.empty() : line.wire();
     }
 
     boolean isLeaseLost() {
         return isLost.getAsBoolean();
     }
 
-    void giveUp(boolean isServerUnreachable) {
-        isUnreachable = isServerUnreachable;
-        isGivenUp = true;
+    /**
+     * Fails the calls and returns true, unless one has ended since a glance. The monitor keeps a call from ending during
+     * the cut, because its connection could otherwise serve another borrower by then.
+     */
+    boolean giveUp(Glance since) {
+        synchronized (this) {
+            if (isGivenUp || moves != since.moves()) {
+                return false;
+            }
+            isGivenUp = true;
+            if (line != null) {
+                line.cut();
+            }
+        }
         giveUp.run();
+        return true;
     }
 }

@@ -3,60 +3,110 @@ package io.reactivelock.fencing.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.sql.internal.Doubts;
+import io.reactivelock.sql.internal.LostPackets;
+import io.reactivelock.sql.internal.Wire;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** The watch's decisions in virtual time, with scripted answers. {@code SilenceContract} asks real servers. */
 class WatchTest {
 
-    private static final Duration LEASE = Duration.ofSeconds(20);
+    private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final Duration HOUR = Duration.ofHours(1);
+    private static final Wire.Ports PORTS = new Wire.Ports(0xC350, 0x1538);
+
+    private enum Server {
+        WORKS,
+        SHOWS_NO_WORK,
+        REFUSES_LOGINS,
+        IS_SILENT
+    }
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.getOrSet();
+    private final Object source = new Object();
     private final List<String> events = new ArrayList<>();
+    private final List<Long> logins = new ArrayList<>();
 
-    private Sight sight = Sight.WORKING;
-    private boolean isReachable = true;
-    private boolean bypassesPool = true;
+    private Server server = Server.SHOWS_NO_WORK;
+    private Mono<?> readingTakes = Mono.empty();
+    private int repeats;
     private int questions;
+    private int readings;
+    private boolean hasKeepAlive;
 
-    private final SqlSession<?> session = scripted(SqlSession.class, (method, arguments) -> switch (method) {
-        case "wire" -> Optional.empty();
-        case "cut" -> events.add("cut");
-        case "close" -> {
-            ((Runnable) arguments[2]).run();
-            yield null;
+    private final Wire wire = scripted(Wire.class, (method, arguments) -> switch (method) {
+        case "traffic" -> 0L;
+        case "ports" -> Optional.of(PORTS);
+        case "keepAlive" -> {
+            hasKeepAlive = true;
+            yield (Runnable) () -> hasKeepAlive = false;
         }
         default -> throw new AssertionError("the watch has called " + method);
     });
 
-    private final Lookout lookout = scripted(Lookout.class, (method, arguments) -> {
-        questions++;
-        return method.equals("look") ? Mono.just(sight) : Mono.fromRunnable(() -> events.add("session ended"));
+    private final SqlSession<?> session = scripted(SqlSession.class, (method, arguments) -> switch (method) {
+        case "wire" -> Optional.of(wire);
+        case "cut" -> events.add("cut");
+        case "close" -> {
+            ((Runnable) arguments[2]).run();
+            yield true;
+        }
+        default -> throw new AssertionError("the watch has called " + method);
     });
 
-    private final Watch watch = new Watch(
-            scripted(ProbeSource.class, (method, arguments) -> switch (method) {
-                case "beside" -> isReachable ? Mono.just(session) : Mono.never();
-                case "bypassesPool" -> bypassesPool;
-                default -> false;
-            }),
-            lookout,
-            Duration.ofSeconds(30),
-            new Doubts(borrowed -> Mono.fromRunnable(() -> events.add("others tested"))));
-
+    private final Watch watch = watch(LIMIT);
     private final Waits waits = watch.on(session);
+
+    private Watch watch(Duration limit) {
+        ProbeSource<?> pool = scripted(ProbeSource.class, (method, arguments) -> switch (method) {
+            case "source" -> source;
+            case "beside" -> login();
+            default -> throw new AssertionError("the watch has called " + method);
+        });
+        Lookout lookout = (other, silent, seconds) -> {
+            questions++;
+            return Mono.just(server == Server.WORKS);
+        };
+        return new Watch(
+                limit,
+                new Questions(pool, lookout),
+                wires -> readSockets(),
+                new Doubts(borrowed -> Mono.fromRunnable(() -> events.add("others tested"))));
+    }
+
+    private Mono<?> login() {
+        logins.add(time.now(TimeUnit.SECONDS));
+        return switch (server) {
+            case WORKS, SHOWS_NO_WORK -> Mono.just(session);
+            case REFUSES_LOGINS -> Mono.error(new IOException("Connection refused"));
+            case IS_SILENT -> Mono.never();
+        };
+    }
+
+    private Mono<LostPackets> readSockets() {
+        readings++;
+        String row = String.format(
+                Locale.ROOT, "0: 0100007F:C350 0100007F:1538 01 00000020:00000000 01:00000A00 %08X 1000 0 1", repeats);
+        return readingTakes.thenReturn(LostPackets.of(Set.of(PORTS), Stream.of(row)));
+    }
 
     private static <T> T scripted(Class<T> type, BiFunction<String, Object[], Object> answers) {
         return type.cast(Proxy.newProxyInstance(
@@ -71,47 +121,130 @@ class WatchTest {
     }
 
     private void waitFor(Duration length, Waits.Wait call) {
-        waits.under(() -> LEASE);
         waits.begin(call);
         time.advanceTimeBy(length);
     }
 
+    private void pass(int seconds) {
+        time.advanceTimeBy(Duration.ofSeconds(seconds));
+    }
+
     @Test
-    void asksNothingAboutQuickCalls() { // G13
+    void costsNothingForCallsOfAFewSeconds() { // G13
         for (int call = 0; call < 100; call++) {
-            waitFor(Duration.ofMillis(900), Waits.FOR_SERVER);
+            waitFor(Duration.ofMillis(3900), Waits.FOR_SERVER);
+            assertThat(hasKeepAlive).isFalse();
             waits.end(Waits.FOR_SERVER);
         }
 
-        assertThat(questions).isZero();
+        assertThat(logins).isEmpty();
+        assertThat(readings).isZero();
+        assertThat(events).isEmpty();
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"WORKING", "HIDDEN"})
-    void keepsAConnectionWithoutEvidenceAgainstIt(Sight answer) { // G13
-        sight = answer;
+    @Test
+    void keepsAWorkingSessionBeyondTheLimit() { // G13
+        server = Server.WORKS;
 
         waitFor(HOUR, Waits.FOR_SERVER);
 
         assertThat(events).isEmpty();
-        assertThat(questions).isEqualTo(HOUR.toSeconds() / 4);
+        assertThat(logins).hasSizeLessThanOrEqualTo(80);
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"WAITING", "SENDING", "GONE"})
-    void givesUpAtTheThirdAnswer(Sight answer) { // G13, G14
-        sight = answer;
+    @EnumSource(names = "WORKS", mode = EnumSource.Mode.EXCLUDE)
+    void waitsForTheLimitWithoutProof(Server answer) { // G13, G14
+        server = answer;
 
-        waitFor(Duration.ofSeconds(3), Waits.FOR_SERVER);
+        waitFor(LIMIT, Waits.FOR_SERVER);
         assertThat(events).isEmpty();
-        time.advanceTimeBy(Duration.ofSeconds(1));
+        pass(1);
 
-        assertThat(events).containsExactly("cut", "others tested", "session ended");
+        assertThat(events).containsExactly("cut", "others tested");
+        assertThat(waits.isGivenUp()).isTrue();
+    }
+
+    @Test
+    void closesOnlyOnProofIfTheLimitIsOff() { // G13
+        watch(Duration.ZERO).on(session).begin(Waits.FOR_SERVER);
+
+        time.advanceTimeBy(HOUR);
+        assertThat(events).isEmpty();
+        repeats = 7;
+        pass(6);
+
+        assertThat(events).containsOnlyOnce("cut");
+    }
+
+    @Test
+    void resetsASocketWhoseSevenRepeatsAreLostEvenIfItsSessionWorks() { // G13, G14
+        server = Server.WORKS;
+        repeats = 6;
+
+        waitFor(Duration.ofSeconds(5), Waits.FOR_SERVER);
+        assertThat(events).containsExactly("others tested");
+        pass(60);
+        repeats = 7;
+        pass(1);
+        assertThat(events).containsExactly("others tested");
+        pass(1);
+
+        assertThat(events).containsOnlyOnce("cut");
+    }
+
+    @Test
+    void keepsASocketWhoseLastRepeatIsAcknowledged() { // G13
+        repeats = 6;
+        waitFor(Duration.ofSeconds(30), Waits.FOR_SERVER);
+
+        repeats = 7;
+        pass(1);
+        repeats = 0;
+        pass(60);
+
+        assertThat(events).doesNotContain("cut");
+    }
+
+    @Test
+    void givesFastRepeatsTheUsualTime() { // G13
+        repeats = 12;
+
+        waitFor(Duration.ofSeconds(24), Waits.FOR_SERVER);
+        assertThat(events).doesNotContain("cut");
+        pass(1);
+
+        assertThat(events).contains("cut");
+    }
+
+    @Test
+    void dropsAProofThatArrivesAfterTheEndOfItsCall() { // G13
+        repeats = 7;
+        waitFor(Duration.ofSeconds(24), Waits.FOR_SERVER);
+        Sinks.Empty<Void> reading = Sinks.empty();
+        readingTakes = reading.asMono();
+        pass(1);
+
+        waits.end(Waits.FOR_SERVER);
+        waits.begin(Waits.FOR_SERVER);
+        reading.tryEmitEmpty().orThrow();
+
+        assertThat(events).doesNotContain("cut");
+    }
+
+    @Test
+    void usesKeepAliveOnlyDuringASilence() { // G13
+        waitFor(Duration.ofSeconds(5), Waits.FOR_SERVER);
+        assertThat(hasKeepAlive).isTrue();
+
+        waits.end(Waits.FOR_SERVER);
+        pass(1);
+
+        assertThat(hasKeepAlive).isFalse();
     }
 
     @Test
     void keepsAConnectionWhoseBytesMove() { // G13
-        sight = Sight.WAITING;
         AtomicLong bytes = new AtomicLong();
 
         waitFor(HOUR, new Waits.Wait() {
@@ -130,55 +263,75 @@ class WatchTest {
     }
 
     @Test
-    void blamesOnlyAMissingSessionWhileTheApplicationHoldsTheConnectionUp() { // G13
-        sight = Sight.WAITING;
-        waits.hold();
+    void keepsAConnectionWhoseReaderWantsNoRows() { // G13
+        waitFor(HOUR, () -> false);
 
-        waitFor(HOUR, Waits.FOR_SERVER);
         assertThat(events).isEmpty();
-        sight = Sight.GONE;
-        time.advanceTimeBy(Duration.ofSeconds(7));
-
-        assertThat(events).contains("cut");
+        assertThat(logins).isEmpty();
     }
 
     @Test
-    void waitsALeaseTimeForAnUnreachableServerOnlyOnce() { // G13
-        isReachable = false;
+    void resetsASilentSocketSoonAfterTheLossOfItsLease() { // G13, W2
+        waitFor(Duration.ofSeconds(100), Waits.FOR_SERVER);
 
-        waitFor(LEASE, Waits.FOR_SERVER);
-        assertThat(events).isEmpty();
-        time.advanceTimeBy(Duration.ofSeconds(1));
-        assertThat(events).containsExactly("cut");
-
-        Waits next = watch.on(session);
-        next.under(() -> LEASE);
-        next.begin(Waits.FOR_SERVER);
-        time.advanceTimeBy(Duration.ofSeconds(4));
-        assertThat(events).containsExactly("cut", "cut");
-    }
-
-    @Test
-    void doesNotTakeAnExhaustedPoolForAnUnreachableServerUntilTheLeaseIsLost() { // G13, W2
-        isReachable = false;
-        bypassesPool = false;
-
-        waitFor(HOUR, Waits.FOR_SERVER);
-        assertThat(events).isEmpty();
         waits.hurryIf(() -> true);
-        time.advanceTimeBy(Duration.ofSeconds(1));
+        pass(15);
+        assertThat(events).isEmpty();
+        pass(1);
 
         assertThat(events).containsExactly("cut");
     }
 
     @Test
-    void looksOnOtherNodesOfAClusterForALeaseTime() { // G13
-        sight = Sight.ELSEWHERE;
+    void keepsAWorkingSessionAfterTheLossOfItsLease() { // G13, W2
+        server = Server.WORKS;
+        waits.hurryIf(() -> true);
 
-        waitFor(LEASE, Waits.FOR_SERVER);
+        waitFor(HOUR, Waits.FOR_SERVER);
+
         assertThat(events).isEmpty();
-        time.advanceTimeBy(Duration.ofSeconds(2));
+    }
 
-        assertThat(events).contains("cut");
+    @ParameterizedTest
+    @EnumSource
+    void logsInAtMostEveryTenSecondsForAllGuardsOfAPool(Server answer) { // G13
+        server = answer;
+        List<Watch> guards = List.of(watch(Duration.ofSeconds(20)), watch(Duration.ofSeconds(20)));
+
+        for (int call = 0; call < 200; call++) {
+            guards.get(call % 2).on(session).begin(Waits.FOR_SERVER);
+            pass(1);
+        }
+
+        assertThat(logins).hasSizeGreaterThan(5);
+        for (int next = 1; next < logins.size(); next++) {
+            assertThat(logins.get(next) - logins.get(next - 1)).isGreaterThanOrEqualTo(10);
+        }
+    }
+
+    @Test
+    void asksAboutAllSilentCallsWithOneLogin() { // G13
+        for (int call = 0; call < 20; call++) {
+            watch.on(session).begin(Waits.FOR_SERVER);
+            pass(1);
+        }
+        pass(40);
+
+        assertThat(logins).hasSize(1);
+        assertThat(questions).isEqualTo(20);
+    }
+
+    @Test
+    void endsAWaitForAConnectionAtTheLimitWithoutTouchingThePool() { // G13
+        List<Throwable> errors = new ArrayList<>();
+        watch.limit(Mono.never()).subscribe(null, errors::add);
+
+        time.advanceTimeBy(LIMIT);
+        assertThat(errors).isEmpty();
+        pass(1);
+
+        assertThat(errors).singleElement().isInstanceOf(TimeoutException.class);
+        assertThat(logins).isEmpty();
+        assertThat(events).isEmpty();
     }
 }

@@ -1,7 +1,6 @@
 package io.reactivelock.sql.internal;
 
 import com.zaxxer.hikari.HikariDataSource;
-import com.zaxxer.hikari.HikariPoolMXBean;
 import com.zaxxer.hikari.pool.HikariPool;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -53,17 +52,6 @@ public final class HikariPools {
             return pool.getCredentialsProvider() != null;
         } catch (NoSuchMethodError beforeHikari7) {
             return false;
-        }
-    }
-
-    /**
-     * Replaces the connections of a pool that has idle ones, but lends none. Hikari tests each before it lends it, and
-     * a silent one takes five seconds. A connection in use stays until its return.
-     */
-    static void replaceIdle(DataSource hikari) {
-        HikariPoolMXBean pool = ((HikariDataSource) hikari).getHikariPoolMXBean();
-        if (pool != null && pool.getIdleConnections() > 0) {
-            pool.softEvictConnections();
         }
     }
 }

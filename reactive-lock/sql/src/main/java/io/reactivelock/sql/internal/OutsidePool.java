@@ -73,11 +73,4 @@ public final class OutsidePool {
         entry.getMethod("connect").invoke(created);
         return (Connection) entry.getMethod("getConnection").invoke(created);
     }
-
-    /** Replaces the idle connections of HikariCP, which would otherwise test them one after another. */
-    public void replaceIdle() {
-        if (HIKARI.contains(type.getName())) {
-            HikariPools.replaceIdle((DataSource) pool);
-        }
-    }
 }

@@ -81,13 +81,8 @@ public final class ClientPool implements SqlPool<SqlConnection> {
     }
 
     @Override
-    public boolean bypassesPool() {
-        return twin().isPresent();
-    }
-
-    @Override
-    public boolean mayRoute() {
-        return !pool.getClass().getName().startsWith("io.vertx.");
+    public Object source() {
+        return pool;
     }
 
     @Override

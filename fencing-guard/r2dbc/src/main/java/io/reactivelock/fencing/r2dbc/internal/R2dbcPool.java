@@ -75,8 +75,8 @@ public final class R2dbcPool implements SqlPool<Connection> {
     }
 
     @Override
-    public boolean bypassesPool() {
-        return hasDriver(factory);
+    public Object source() {
+        return PooledConnections.bare(factory);
     }
 
     static boolean hasDriver(ConnectionFactory factory) {
@@ -90,11 +90,6 @@ public final class R2dbcPool implements SqlPool<Connection> {
             }
         }
         return false;
-    }
-
-    @Override
-    public boolean mayRoute() {
-        return !bypassesPool();
     }
 
     private Mono<SqlSession<Connection>> borrow(ConnectionFactory from) {

@@ -16,6 +16,8 @@ import reactor.core.publisher.Mono;
  * @param idleInTransactionTimeout Idle time after which the server ends a guarded transaction and closes its
  *     connection.
  * @param replyTimeout Maximum time that the guard waits for a connection, and for the reply to each statement.
+ * @param silenceLimit Time after which the guard closes the connection of a call under a lock that shows no sign of
+ *     life. Set to 0 for no limit.
  * @param grants Maximum number of times that a fenced 'withLock' acquires the lock to get a token that the storage
  *     accepts.
  * @param initializeSchema When to create the guard's tables and routines. Defaults to
@@ -28,6 +30,7 @@ record FencingGuardProperties(
         @DefaultValue("5s") Duration lockTimeout,
         @DefaultValue("30s") Duration idleInTransactionTimeout,
         @DefaultValue("30s") Duration replyTimeout,
+        @DefaultValue("5m") Duration silenceLimit,
         @DefaultValue("3") Integer grants,
         @Nullable InitializeSchema initializeSchema,
         @DefaultValue Map<String, String> enforce) {
@@ -41,7 +44,7 @@ record FencingGuardProperties(
         } else {
             options = withReplyTimeout(withLockTimeout(options));
         }
-        return withGrants(withIdleTimeout(options));
+        return withGrants(withSilenceLimit(withIdleTimeout(options)));
     }
 
     /** Blames a table's property for a failure of its enforcement. */
@@ -75,6 +78,10 @@ record FencingGuardProperties(
                 PREFIX + "idle-in-transaction-timeout",
                 idleInTransactionTimeout,
                 () -> options.idleInTransactionTimeout(idleInTransactionTimeout));
+    }
+
+    private FencingGuardOptions withSilenceLimit(FencingGuardOptions options) {
+        return PropertyRule.apply(PREFIX + "silence-limit", silenceLimit, () -> options.silenceLimit(silenceLimit));
     }
 
     private FencingGuardOptions withGrants(FencingGuardOptions options) {

@@ -1,0 +1,80 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Asks the server whether the sessions of silent calls are working. One login serves all silent calls, so the cost does
+ * not grow with the trouble. A question that fails changes nothing. Thread-safe. (G13)
+ */
+final class Questions {
+
+    private static final Logger LOG = Loggers.getLogger(Questions.class);
+
+    private static final Duration BETWEEN_LOGINS = Duration.ofSeconds(10);
+
+    /** The time of the last login for each pool. The map is static, because several guards and tools can share a pool. */
+    private static final Map<Object, Long> LAST_LOGINS = new WeakHashMap<>();
+
+    private final ProbeSource<?> pool;
+    private final Lookout lookout;
+    private final AtomicBoolean isAsking = new AtomicBoolean();
+
+    Questions(ProbeSource<?> pool, Lookout lookout) {
+        this.pool = pool;
+        this.lookout = lookout;
+    }
+
+    /** Logs in if one of the silences needs a question, and then asks about the other long ones too. */
+    void askIfDue(List<Silence> silences) {
+        List<Silence> due = silences.stream()
+                .filter(one -> one.waits().line() != null && !one.waits().isGivenUp())
+                .filter(one -> one.isLong() || one.needsQuestion())
+                .toList();
+        if (isAsking.get() || due.stream().noneMatch(Silence::needsQuestion) || !takeLogin()) {
+            return;
+        }
+        isAsking.set(true);
+        due.forEach(Silence::asked);
+        ReplyTimeouts patient = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
+        new Lender<>(Mono.defer(pool::beside).map(session -> new Probe(session, patient, pool::number)), patient)
+                .lend(other -> Flux.fromIterable(due)
+                        .concatMap(silence -> ask(other, silence))
+                        .then())
+                .doFinally(end -> isAsking.set(false))
+                .subscribe(null, e -> LOG.debug("Could not ask the server about a silent connection", e));
+    }
+
+    private boolean takeLogin() {
+        long now = Schedulers.parallel().now(TimeUnit.NANOSECONDS);
+        Object key = pool.source();
+        synchronized (LAST_LOGINS) {
+            Long last = LAST_LOGINS.get(key);
+            if (last != null && now - last < BETWEEN_LOGINS.toNanos()) {
+                return false;
+            }
+            LAST_LOGINS.put(key, now);
+            return true;
+        }
+    }
+
+    private Mono<Boolean> ask(Probe other, Silence silence) {
+        return silence.isOver()
+                ? Mono.empty()
+                : lookout.works(other, Objects.requireNonNull(silence.waits().line()), silence.length() - 1)
+                        .filter(works -> works)
+                        .doOnNext(works -> silence.excuse());
+    }
+}
