@@ -57,13 +57,74 @@ class EndedSessionsTest extends EntryFixture {
     }
 
     @Test
-    void withoutTheTriggerAStaleHolderCommits() {
-        database.execute("ALTER TABLE fencing_guard DISABLE TRIGGER fencing_guard_write");
+    void withoutTheTriggerAndTheLastCheckAStaleHolderCommits() {
         Terminal holder = paused();
+        database.execute("ALTER TABLE fencing_guard DISABLE TRIGGER fencing_guard_vet");
 
         assertThat(open().ask(ADVANCE, UNITS)).isEqualTo("100");
 
         assertThat(holder.ask("COMMIT", UNITS)).isEqualTo("99");
+    }
+
+    @ParameterizedTest
+    @MethodSource("changes")
+    void theSwitchMakesAChangeFailAndNameTheSession(String change) {
+        database.execute(SWITCH);
+        Terminal holder = paused();
+        Terminal successor = open();
+
+        assertThat(successor.ask("SET lock_timeout = '50ms'", change)).isEqualTo("55P03");
+
+        assertThat(successor.error()).contains("session " + holder.pid(), "fencing_guard_ends_no_session forbids");
+        assertThat(holder.ask(ENTER, "COMMIT", UNITS)).isEqualTo("99");
+        assertThat(successor.ask(change)).isIn(OK, "true", "null");
+        assertThat(holder.ask(ENTER)).isEqualTo("FG001");
+    }
+
+    @Test
+    void theSwitchMayBeAProcedureOfAnyRoleAndCoversADeletedFence() {
+        database.execute("CREATE PROCEDURE fencing_guard_ends_no_session() LANGUAGE sql AS '';"
+                + " ALTER PROCEDURE fencing_guard_ends_no_session OWNER TO " + role("admin"));
+        GuardVersion.CURRENT.start(database);
+        Terminal holder = paused();
+        database.execute("DELETE FROM fencing_guard WHERE resource = 'a'");
+
+        assertThat(open().ask("SET lock_timeout = '50ms'", ADVANCE)).isEqualTo("55P03");
+        assertThat(holder.ask(UNITS)).isEqualTo("99");
+
+        database.execute("DROP PROCEDURE fencing_guard_ends_no_session");
+        assertThat(open().ask(ADVANCE)).isEqualTo(OK);
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
+    /** A slow machine can use up the time of one attempt, so the successor tries again, as the next holders do. */
+    @Test
+    void theGraceFitsIntoAShortStatementTimeout() {
+        Terminal holder = paused();
+        Terminal successor = open();
+        successor.ask("SET statement_timeout = '500ms'");
+
+        Mono.defer(() -> successor.start(ADVANCE))
+                .filter(OK::equals)
+                .repeatWhenEmpty(attempts -> attempts)
+                .block(PATIENCE);
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
+    @Test
+    void aRevocationFromATriggerOfTheApplicationEndsTheHolder() {
+        database.execute("""
+                CREATE TABLE ban (resource text);
+                CREATE FUNCTION ban() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
+                    UPDATE fencing_guard SET holder = repeat('0', 32) WHERE resource = NEW.resource; RETURN NULL; END$$;
+                CREATE TRIGGER ban AFTER INSERT ON ban FOR EACH ROW EXECUTE FUNCTION ban()""");
+        Terminal holder = paused();
+
+        assertThat(open(database.factory()).ask("SET lock_timeout = '2min'", "INSERT INTO ban VALUES ('a')"))
+                .isEqualTo(OK);
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
     }
 
     @Test

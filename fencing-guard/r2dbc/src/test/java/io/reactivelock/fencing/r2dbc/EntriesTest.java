@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
@@ -112,6 +113,34 @@ class EntriesTest extends EntryFixture {
                 .isEqualTo("FG001");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"DISABLE TRIGGER fencing_guard_vet", "ENABLE REPLICA TRIGGER fencing_guard_exclude"})
+    void theEntryAndTheCommitDemandTheExcludingTriggers(String change) {
+        Terminal holder = paused();
+
+        database.execute("ALTER TABLE fencing_guard " + change);
+
+        assertThat(open().ask(ENTER)).isEqualTo("42883");
+        assertThat(holder.ask(ENTER, "COMMIT")).isEqualTo("42883");
+        assertThat(open().ask("BEGIN READ ONLY", ENTER, UNITS)).isEqualTo("100");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"READ COMMITTED, FG001", "REPEATABLE READ, 40001"})
+    void theCommitNoticesAnAdvanceWhileTheTriggersWereDisabled(String level, String refusal) {
+        Terminal stale = open();
+        Terminal valid = open();
+        assertThat(stale.ask("BEGIN ISOLATION LEVEL " + level, ENTER, SELL)).isEqualTo(OK);
+        assertThat(valid.ask("BEGIN ISOLATION LEVEL " + level, enter("b", 10))).isEqualTo(OK);
+
+        database.execute("ALTER TABLE fencing_guard DISABLE TRIGGER USER");
+        assertThat(open().ask(ADVANCE)).isEqualTo(OK);
+        database.execute("ALTER TABLE fencing_guard ENABLE TRIGGER USER");
+
+        assertThat(stale.ask(ENTER, "COMMIT")).isEqualTo(refusal);
+        assertThat(valid.ask(enter("b", 10), "COMMIT")).isEqualTo(OK);
+    }
+
     @Test
     void aRollbackToASavepointUndoesTheEntry() {
         Terminal holder = open();
@@ -137,13 +166,16 @@ class EntriesTest extends EntryFixture {
     @Test
     void changesNoSettingAndTakesNoTransactionId() {
         Terminal holder = open();
-        holder.ask(ENTER); // loads PL/pgSQL, which has settings of its own
-        String before = holder.ask("BEGIN", SETTINGS);
+        holder.ask("DO 'BEGIN END'"); // loads PL/pgSQL, which has settings of its own
+        String others = SETTINGS + " WHERE name NOT LIKE 'tcp_keepalives%'";
+        String before = holder.ask(SETTINGS);
+        String othersBefore = holder.ask(others);
 
-        assertThat(holder.ask(ENTER, SETTINGS)).isEqualTo(before);
+        assertThat(holder.ask("BEGIN", ENTER, others)).isEqualTo(othersBefore);
 
         assertThat(holder.ask("SELECT pg_current_xact_id_if_assigned() IS NULL"))
                 .isEqualTo("true");
+        assertThat(holder.ask("COMMIT", SETTINGS)).isEqualTo(before);
         assertThat(holder.notices()).isEmpty();
     }
 

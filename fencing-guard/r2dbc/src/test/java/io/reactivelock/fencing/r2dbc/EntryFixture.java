@@ -31,6 +31,7 @@ abstract class EntryFixture {
     static final String SELL = "UPDATE item SET units = units - 1 WHERE sku = 'a'";
     static final String UNITS = "SELECT units FROM item WHERE sku = 'a'";
     static final String ADVANCE = advance(11);
+    static final String SWITCH = "CREATE FUNCTION fencing_guard_ends_no_session() RETURNS void LANGUAGE sql AS ''";
 
     final Database database = Database.empty(PostgresServer.shared());
     final String app = database.schema() + "_app";
@@ -122,7 +123,7 @@ abstract class EntryFixture {
     }
 
     static String enter(String resource, long token) {
-        return "CALL fencing_guard3_enter(" + lease(resource, token) + ")";
+        return "CALL fencing_guard3_enter_2(" + lease(resource, token) + ")";
     }
 
     static String advance(long token) {

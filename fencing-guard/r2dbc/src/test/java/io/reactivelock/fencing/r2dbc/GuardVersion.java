@@ -13,6 +13,7 @@ enum GuardVersion {
     THIRD("/released/fencing_guard-d148ab53.sql"),
     FOURTH("/released/fencing_guard-0e56bb1b.sql"),
     FIFTH("/released/fencing_guard-3aca48cd.sql"),
+    SIXTH("/released/fencing_guard-1409573e.sql"),
     CURRENT("/io/reactivelock/fencing/postgresql/fencing_guard.sql");
 
     private final String resource;

@@ -3,6 +3,7 @@ package io.reactivelock.fencing.r2dbc;
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static io.reactivelock.fencing.r2dbc.Terminal.ENDED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +33,48 @@ class ReleasedEntriesTest extends EntryFixture {
         assertThat(open().ask("SELECT fencing_guard_advance(" + lease("a", 11) + ", 120000)", UNITS))
                 .isEqualTo("100");
 
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void theSwitchHoldsAfterAReleaseHasStarted(GuardVersion release) {
+        GuardVersion.startAll(release + " CURRENT", database);
+        database.execute(SWITCH);
+        release.start(database);
+
+        assertThatNoSessionIsEnded();
+    }
+
+    @Test
+    void theSwitchHoldsAfterAReleaseHasRevivedItsTriggers() {
+        GuardVersion.CURRENT.start(database);
+        database.execute(SWITCH + "; ALTER TABLE fencing_guard ENABLE TRIGGER ALL");
+        GuardVersion.SIXTH.start(database);
+
+        assertThatNoSessionIsEnded();
+    }
+
+    private void assertThatNoSessionIsEnded() {
+        Terminal holder = paused();
+        String advance = "SELECT fencing_guard_advance(" + lease("a", 11) + ", 120000)";
+
+        assertThat(open().ask("SET lock_timeout = '50ms'", advance)).isEqualTo("55P03");
+
+        assertThat(holder.ask("COMMIT", UNITS)).isEqualTo("99");
+    }
+
+    @Test
+    void anAdvanceEndsAReleasedHolderThatEnteredBeforeTheUpgrade() {
+        GuardVersion.SIXTH.start(database);
+        assumeTrue(database.number("SELECT current_setting('server_version_num')::bigint") >= 140_000, "PostgreSQL 14");
+        Terminal holder = open();
+        assertThat(holder.ask("BEGIN", "CALL fencing_guard3_enter(" + lease("a", 10) + ")", SELL, UNITS))
+                .isEqualTo("99");
+
+        GuardVersion.CURRENT.start(database);
+
+        assertThat(open().ask(ADVANCE, UNITS)).isEqualTo("100");
         assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
     }
 
