@@ -119,6 +119,10 @@ final class TcpConnection implements TcpFaults {
         replies.drainSlowly(bytes, pause);
     }
 
+    void drainRequestsSlowly(int bytes, Duration pause) {
+        requests.drainSlowly(bytes, pause);
+    }
+
     @Override
     public void cut(Cut cut) {
         end(cut, server, client);

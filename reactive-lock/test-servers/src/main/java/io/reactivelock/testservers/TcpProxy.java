@@ -248,6 +248,16 @@ public final class TcpProxy implements TcpFaults, AutoCloseable {
         lasting(connection -> connection.drainRepliesSlowly(bytes, pause));
     }
 
+    /**
+     * Reads requests slowly, as a thin link does. A read that has begun is not affected.
+     *
+     * @param bytes the number of bytes per read
+     * @param pause the time between two reads
+     */
+    public void drainRequestsSlowly(int bytes, Duration pause) {
+        lasting(connection -> connection.drainRequestsSlowly(bytes, pause));
+    }
+
     @Override
     public void cut(Cut cut) {
         now(connection -> connection.cut(cut));
