@@ -2,6 +2,7 @@ package io.reactivelock.network;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -22,8 +23,11 @@ record Plan(
         String redis,
         String etcd) {
 
+    /** The time in which TCP proves a connection dead, and the idle ones after it. */
+    private static final Duration RECOVERY = Duration.ofSeconds(60);
+
     /** Returns the longest time without a write that still counts as working. */
     Duration limit() {
-        return lease.multipliedBy(2);
+        return Collections.max(List.of(RECOVERY, lease.multipliedBy(2)));
     }
 }

@@ -94,12 +94,6 @@ public final class Waits {
         };
     }
 
-    public void hold() {}
-
-    public void release() {}
-
-    public void mayBeHeldUp() {}
-
     /** Sets the test for a lost lease, whose thread then waits only briefly for a server that does not answer. */
     public void hurryIf(BooleanSupplier isLeaseLost) {
         isLost = isLeaseLost;

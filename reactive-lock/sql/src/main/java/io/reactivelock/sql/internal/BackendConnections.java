@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.List;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 import reactor.util.retry.Retry;
 
 /**
@@ -17,6 +19,11 @@ import reactor.util.retry.Retry;
  * <p>Renewals use the dedicated connection because they must not wait for an exhausted pool.
  */
 public abstract class BackendConnections {
+    private static final Logger LOG = Loggers.getLogger(BackendConnections.class);
+
+    /** The longest delay for the reset of a silent connection, whose abandoned request can arrive meanwhile. (A14) */
+    private static final Duration TO_EXAMINE = Duration.ofMillis(200);
+
     private final ReplyTimeouts timeouts;
     private final ReplyTimeouts interrupts = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
     private final ConnectionLender lender;
@@ -51,14 +58,26 @@ public abstract class BackendConnections {
 
     /** Repeats a call whose connection has died, as an idle one can without notice. All calls are idempotent. (A13) */
     public final <T> Mono<List<T>> onPool(BackendCall<T> call) {
-        Mono<List<T>> attempt = lender.lendWithDeadline(borrowed -> on(borrowed, call), silent -> {
-            doubts.raise();
-            return interruptInTurn(silent);
-        });
+        Mono<List<T>> attempt =
+                lender.lendWithDeadline(borrowed -> on(borrowed, call), this::examine, this::interruptInTurn);
         return translated(call.what(), Mono.defer(() -> {
             long start = timeouts.now();
             return attempt.onErrorResume(this::isLost, lost -> again(attempt, lost, start));
         }));
+    }
+
+    /**
+     * Tests the idle connections only if packets of the silent one were lost. A paused or busy server misses the
+     * deadline too, and the tests would then empty the application's pool. (G14)
+     */
+    private Mono<Void> examine(Connection silent) {
+        return Mono.justOrEmpty(PooledConnections.wire(silent))
+                .filterWhen(wire -> LostPackets.read(List.of(wire)).map(lost -> lost.unanswered(wire) > 0))
+                .doOnNext(wire -> doubts.raise())
+                .then()
+                .timeout(TO_EXAMINE)
+                .doOnError(e -> LOG.debug("Could not read the state of a socket", e))
+                .onErrorComplete();
     }
 
     private Mono<Void> test(Runnable hasBorrowed) {

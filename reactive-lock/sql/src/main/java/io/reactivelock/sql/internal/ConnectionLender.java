@@ -29,9 +29,20 @@ final class ConnectionLender extends Lender<BorrowedConnection> {
      */
     <T> Mono<T> lendWithDeadline(
             Function<BorrowedConnection, Mono<T>> work, Function<Connection, Mono<Void>> interrupt) {
+        return lendWithDeadline(work, silent -> Mono.empty(), interrupt);
+    }
+
+    /**
+     * @param examine looks at the connection before it is closed; must be brief, and must not fail
+     */
+    <T> Mono<T> lendWithDeadline(
+            Function<BorrowedConnection, Mono<T>> work,
+            Function<Connection, Mono<Void>> examine,
+            Function<Connection, Mono<Void>> interrupt) {
         return lend(
                 work,
-                silent -> PooledConnections.abort(silent.connection(), replies)
+                silent -> examine.apply(silent.connection())
+                        .then(PooledConnections.abort(silent.connection(), replies))
                         .then(Mono.defer(() -> interrupt.apply(silent.connection()))));
     }
 }

@@ -9,7 +9,7 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Tests the idle connections of a pool side by side, after one of its connections has been silent. A failover or a
+ * Tests the idle connections of a pool side by side, after one of its connections has lost packets. A failover or a
  * forgotten flow kills them all, and the callers would otherwise find them one after another. Thread-safe. (G14)
  *
  * <p>Each test keeps its connection, so that the next test gets another one. The first quick answer ends the series. At
