@@ -18,7 +18,7 @@ interface AutoCommitConnection extends Connection {
         return true;
     }
 
-    /** Only the backend for PostgreSQL asks, and {@link BridgedJdbcConnection} sets that level there. */
+    /** Only the backend for PostgreSQL asks, and {@link JdbcStatement} runs at that level there. */
     @Override
     default IsolationLevel getTransactionIsolationLevel() {
         return IsolationLevel.READ_COMMITTED;

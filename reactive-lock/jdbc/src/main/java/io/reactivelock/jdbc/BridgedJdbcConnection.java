@@ -48,6 +48,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     private final Product product;
     private final long greetedId;
     private final boolean showsNotifications;
+    private final boolean needsTransaction;
     private final Threads.Blocking<Void> canceller;
     private final Set<Sinks.One<JdbcResult>> pending = ConcurrentHashMap.newKeySet();
     private final Sinks.Many<Map.Entry<String, String>> notifications =
@@ -70,8 +71,10 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
                 connection.getMetaData().getDatabaseProductName(),
                 connection.getMetaData().getDatabaseProductVersion());
         this.driver = JdbcConnections.ofDriver(connection);
-        this.greetedId = JdbcWire.greetedId(driver);
         this.showsNotifications = PgJdbc.IS_PRESENT && PgJdbc.Driver.isBehind(connection);
+        this.greetedId = showsNotifications ? PgJdbc.Driver.greetedId(connection) : JdbcWire.greetedId(driver);
+        this.needsTransaction = database == Database.POSTGRESQL
+                && connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED;
         this.canceller = showsNotifications ? PgJdbc.Driver.canceller(connection) : this::cancelStatement;
     }
 
@@ -113,7 +116,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
             throw JdbcFailure.closed();
         }
         try {
-            return statement.send(connection, sent -> running = sent);
+            return statement.send(connection, needsTransaction, sent -> running = sent);
         } catch (SQLException e) {
             if (closed.get()) {
                 markUnusable(); // no backend judges this error any more

@@ -16,7 +16,6 @@ final class ChangedSettings {
     private final int networkTimeout;
     private final boolean autoCommit;
     private final Set<String> channels = ConcurrentHashMap.newKeySet();
-    private int isolation = Connection.TRANSACTION_READ_COMMITTED;
     private @Nullable String sqlMode;
 
     private ChangedSettings(Connection connection) throws SQLException {
@@ -36,12 +35,7 @@ final class ChangedSettings {
         ChangedSettings settings = new ChangedSettings(connection);
         connection.setNetworkTimeout(Runnable::run, (int) networkTimeout.toMillis());
         connection.setAutoCommit(true);
-        if (database == Database.POSTGRESQL) {
-            settings.isolation = connection.getTransactionIsolation();
-            if (settings.isolation != Connection.TRANSACTION_READ_COMMITTED) {
-                connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-            }
-        } else if (isPooled) {
+        if (database == Database.MYSQL && isPooled) {
             try (Statement statement = connection.createStatement();
                     ResultSet mode = statement.executeQuery("SELECT @@session.sql_mode")) {
                 mode.next();
@@ -69,9 +63,6 @@ final class ChangedSettings {
                 statement.setString(1, sqlMode);
                 statement.execute();
             }
-        }
-        if (isolation != Connection.TRANSACTION_READ_COMMITTED) {
-            connection.setTransactionIsolation(isolation);
         }
         connection.setAutoCommit(autoCommit);
         connection.setNetworkTimeout(Runnable::run, networkTimeout);

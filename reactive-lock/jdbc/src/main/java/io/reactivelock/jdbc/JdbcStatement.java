@@ -52,17 +52,39 @@ final class JdbcStatement implements Statement {
     /**
      * Blocks until the whole reply is read.
      *
+     * @param needsTransaction whether the session of PostgreSQL has another level than READ COMMITTED. The statement then
+     *     brings a transaction of its own, because a pooler would pass a changed session on to other clients. Its commit
+     *     travels with it, so that a pause of this process keeps no row locked.
      * @param started receives the driver's statement before it is sent
      */
-    JdbcResult send(Connection connection, Consumer<java.sql.Statement> started) throws SQLException {
+    JdbcResult send(Connection connection, boolean needsTransaction, Consumer<java.sql.Statement> started)
+            throws SQLException {
+        if (!needsTransaction) {
+            return send(connection, sql, started);
+        }
+        try {
+            return send(connection, "BEGIN ISOLATION LEVEL READ COMMITTED; " + sql + "\n; COMMIT", started);
+        } catch (SQLException e) {
+            // The server skips the COMMIT after an error.
+            try (java.sql.Statement rollback = connection.createStatement()) {
+                rollback.execute("ROLLBACK");
+            } catch (SQLException broken) {
+                e.addSuppressed(broken);
+            }
+            throw e;
+        }
+    }
+
+    private JdbcResult send(Connection connection, String text, Consumer<java.sql.Statement> started)
+            throws SQLException {
         if (parameters.isEmpty()) {
             try (java.sql.Statement script = connection.createStatement()) {
                 script.setEscapeProcessing(false);
                 started.accept(script);
-                return JdbcResult.read(script, script.execute(sql), database);
+                return JdbcResult.read(script, script.execute(text), database);
             }
         }
-        try (PreparedStatement statement = prepare(connection)) {
+        try (PreparedStatement statement = prepare(connection, text)) {
             bindAll(connection, statement);
             started.accept(statement);
             boolean hasRows = statement.execute();
@@ -70,13 +92,13 @@ final class JdbcStatement implements Statement {
         }
     }
 
-    private PreparedStatement prepare(Connection connection) throws SQLException {
+    private PreparedStatement prepare(Connection connection, String text) throws SQLException {
         if (database == Database.POSTGRESQL) {
-            return connection.prepareStatement(NUMBERED.matcher(sql).replaceAll("?"));
+            return connection.prepareStatement(NUMBERED.matcher(text).replaceAll("?"));
         }
         return returnsKeys
-                ? connection.prepareStatement(sql, java.sql.Statement.RETURN_GENERATED_KEYS)
-                : connection.prepareStatement(sql);
+                ? connection.prepareStatement(text, java.sql.Statement.RETURN_GENERATED_KEYS)
+                : connection.prepareStatement(text);
     }
 
     private void bindAll(Connection connection, PreparedStatement statement) throws SQLException {

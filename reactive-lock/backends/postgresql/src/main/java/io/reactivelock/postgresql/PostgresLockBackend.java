@@ -62,7 +62,10 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     private static final int CLEANED_PER_CALL = 10_000;
 
     private final ConnectionFactory pool;
-    private final ConnectionFactory direct;
+
+    /** The application's factory for the dedicated connection, if it has given one. */
+    private final @Nullable ConnectionFactory direct;
+
     private final BackendTimes times;
     private final String channel;
     private final PostgresConnections connections;
@@ -71,13 +74,14 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     /** The names that this client has recently released without waiters. Such a lock probably has a free row. */
     private final RecentNames freed = new RecentNames();
 
-    private PostgresLockBackend(ConnectionFactory pool, ConnectionFactory direct, BackendTimes times) {
+    private PostgresLockBackend(ConnectionFactory pool, @Nullable ConnectionFactory direct, BackendTimes times) {
         this.pool = pool;
         this.direct = direct;
         this.times = times;
         this.channel = "reactive_lock_" + UUID.randomUUID().toString().replace("-", "");
-        this.connections = new PostgresConnections(pool, direct, times.replyTimeout());
-        this.signals = new PostgresSignals(connections, channel, times.claimTime(), KEEP_ALIVE);
+        this.connections = new PostgresConnections(
+                pool, direct == null ? PooledConnections.bare(pool) : direct, times.replyTimeout());
+        this.signals = new PostgresSignals(connections, channel, direct != null, times.claimTime(), KEEP_ALIVE);
     }
 
     /**
@@ -89,16 +93,17 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
      * @return the backend
      */
     public static PostgresLockBackend create(ConnectionFactory pool) {
-        return create(pool, PooledConnections.bare(Objects.requireNonNull(pool, "pool")));
+        return new PostgresLockBackend(Objects.requireNonNull(pool, "pool"), null, BackendTimes.DEFAULT);
     }
 
     /**
      * Creates a backend on your pool, with a separate factory for renewals and notifications. Use that factory to
-     * bypass a pooler in transaction mode, which delivers no notifications. Or give it its own event loops, so that
-     * work that blocks a driver thread cannot delay renewals.
+     * bypass a pooler, behind which waiters would poll. Or give it its own event loops, so that work that blocks a
+     * driver thread cannot delay renewals.
      *
      * @param pool the connection pool; the backend never closes it
-     * @param direct opens the dedicated connection; must not be a pool, and is never closed by the backend
+     * @param direct opens the dedicated connection, which must keep its session: it leads to the server itself, or to a
+     *     pooler in session mode. It must not be a pool, and is never closed by the backend
      * @return the backend
      */
     public static PostgresLockBackend create(ConnectionFactory pool, ConnectionFactory direct) {

@@ -8,7 +8,6 @@ import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.PostgresDrivers;
 import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.publisher.Flux;
@@ -23,23 +22,27 @@ final class PostgresSignals {
 
     private final PostgresConnections connections;
     private final String channel;
+    private final boolean isDirect;
     private final Duration patience;
     private final Duration keepAlive;
     private final AtomicBoolean told = new AtomicBoolean();
     private volatile boolean deaf;
 
     /**
+     * @param isDirect whether the application has promised that the dedicated connection keeps its session
      * @param patience the longest delay after which a notification of a hand-off is still useful
      * @param keepAlive the time between checks of the listening connection
      */
-    PostgresSignals(PostgresConnections connections, String channel, Duration patience, Duration keepAlive) {
+    PostgresSignals(
+            PostgresConnections connections, String channel, boolean isDirect, Duration patience, Duration keepAlive) {
         this.connections = connections;
         this.channel = channel;
+        this.isDirect = isDirect;
         this.patience = patience;
         this.keepAlive = keepAlive;
     }
 
-    /** Returns whether notifications are known not to arrive, as behind a pooler in transaction mode. */
+    /** Returns whether notifications are known not to arrive, as behind a pooler. */
     boolean isDeaf() {
         return deaf;
     }
@@ -51,20 +54,37 @@ final class PostgresSignals {
     Flux<WaitSignal> signals() {
         return connections
                 .dedicated()
-                .flatMapMany(this::listen)
+                .flatMapMany(connection -> ownsSession(connection)
+                        .mapNotNull(owns -> owns
+                                ? PostgresDrivers.notifications(connection, channel)
+                                        .orElse(null)
+                                : null)
+                        .flatMapMany(notifications -> listen(connection, notifications))
+                        .switchIfEmpty(Flux.defer(this::poll)))
                 .onErrorMap(e -> PostgresErrors.ofStatement(BackendCall.NO_LOCK, e))
                 .publishOn(Schedulers.parallel());
     }
 
-    private Flux<WaitSignal> listen(Connection connection) {
-        Optional<Flux<String>> notifications = PostgresDrivers.notifications(connection, channel);
-        if (notifications.isEmpty()) {
-            hearsNothing();
-            return Flux.<WaitSignal>just(new WaitSignal.Recheck()).concatWith(Flux.never());
-        }
+    /**
+     * A pooler in transaction mode would pass a listening session on to other clients. Each pooler greets its client with
+     * a process id of its own, and no question tells its modes apart. (F8)
+     */
+    private Mono<Boolean> ownsSession(Connection connection) {
+        return isDirect
+                ? Mono.just(true)
+                : connections
+                        .onDedicated(connection, LockCalls.processId())
+                        .map(ids -> ids.contains(PostgresDrivers.greetedId(connection)));
+    }
+
+    private Flux<WaitSignal> poll() {
+        hearsNothing();
+        return Flux.<WaitSignal>just(new WaitSignal.Recheck()).concatWith(Flux.never());
+    }
+
+    private Flux<WaitSignal> listen(Connection connection, Flux<String> notifications) {
         AtomicBoolean heard = new AtomicBoolean();
         Flux<WaitSignal> signals = notifications
-                .get()
                 .concatMap(message -> read(message, heard))
                 .concatWith(Mono.error(() -> new IllegalStateException("the connection was closed")));
         return connections
@@ -102,8 +122,9 @@ final class PostgresSignals {
     private void hearsNothing() {
         deaf = true;
         if (told.compareAndSet(false, true)) {
-            LOG.warn("Notifications from PostgreSQL do not arrive, so waiters poll. If you use a pooler in transaction"
-                    + " mode, bypass it with PostgresLockBackend.create(pool, direct)");
+            LOG.warn("Notifications from PostgreSQL do not arrive, so waiters poll. If you use a pooler,"
+                    + " bypass it with PostgresLockBackend.create(pool, direct), or give JdbcLockBackend a DataSource"
+                    + " that connects to the server itself");
         }
     }
 

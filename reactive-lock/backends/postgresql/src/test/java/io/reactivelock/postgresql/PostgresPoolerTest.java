@@ -8,6 +8,7 @@ import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.spi.Connection;
 import io.reactivelock.Holder;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -16,6 +17,7 @@ import io.reactivelock.testservers.PgBouncer;
 import io.reactivelock.testservers.PgBouncerExtension;
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -38,7 +40,7 @@ class PostgresPoolerTest {
     static final PgBouncerExtension BOUNCER = new PgBouncerExtension();
 
     @Test
-    @DisplayName("F8: waiters poll without notifications, and get notifications over a direct connection")
+    @DisplayName("F8: waiters poll and no shared session listens, but a direct connection gets notifications")
     void pollsBehindAPoolerUnlessItHasADirectConnection() {
         try (PostgresFixture fixture = new PostgresFixture(POSTGRES.server());
                 PgBouncer bouncer = PgBouncer.start(POSTGRES.server(), fixture.schema, "transaction")) {
@@ -57,9 +59,24 @@ class PostgresPoolerTest {
                     "the backend has noticed that no notifications arrive",
                     () -> checkAfter(polling, pollingWaiter).compareTo(CHECK.dividedBy(2)) < 0);
             listening.dispose();
+            assertThat(channelsOfEachSession(pool)).containsExactly(0L, 0L, 0L);
             assertThat(checkAfter(direct, holder())).isGreaterThanOrEqualTo(CHECK);
             pool.close().block(PATIENCE);
         }
+    }
+
+    /** Each open transaction occupies another of the pooler's three sessions. */
+    private static List<Long> channelsOfEachSession(ConnectionPool pool) {
+        List<Connection> open =
+                get(Flux.range(0, 3).concatMap(i -> pool.create()).collectList());
+        return get(Flux.fromIterable(open)
+                .delayUntil(Connection::beginTransaction)
+                .concatMap(connection -> connection
+                        .createStatement("SELECT count(*) FROM pg_listening_channels()")
+                        .execute())
+                .concatMap(result -> result.map(row -> row.get(0, Long.class)))
+                .collectList()
+                .delayUntil(counts -> Flux.fromIterable(open).concatMap(Connection::close)));
     }
 
     private static Duration checkAfter(PostgresLockBackend backend, Holder waiter) {

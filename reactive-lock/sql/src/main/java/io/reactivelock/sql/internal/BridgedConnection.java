@@ -7,7 +7,7 @@ import reactor.core.publisher.Mono;
 
 /** A connection of a JDBC driver, with the operations that the backends otherwise take from an R2DBC driver. */
 public interface BridgedConnection extends Connection {
-    /** Returns the session id in MySQL's greeting, or -1. */
+    /** Returns the session id in the server's greeting, or -1. */
     long greetedId();
 
     /** Returns the socket, if the driver shows it. */

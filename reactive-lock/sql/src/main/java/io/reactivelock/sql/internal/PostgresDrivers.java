@@ -37,7 +37,11 @@ public final class PostgresDrivers {
      * id of its own.
      */
     public static long greetedId(Connection connection) {
-        return DriverMembers.ofField(PooledConnections.bare(connection), "client", "getProcessId")
+        Connection bare = PooledConnections.bare(connection);
+        if (bare instanceof BridgedConnection bridged) {
+            return bridged.greetedId();
+        }
+        return DriverMembers.ofField(bare, "client", "getProcessId")
                 .flatMap(id -> id instanceof Optional<?> known ? known : Optional.empty())
                 .map(id -> ((Number) id).longValue())
                 .orElse(-1L);
