@@ -47,7 +47,8 @@ public final class OperatorCalls {
 
     /**
      * Returns the call that ends an earlier holder's session, if it has locked the fence and has stopped in the middle of
-     * a request or a reply. Only a holder whose lease is valid may send it.
+     * a request or a reply. Only a holder whose lease is valid may send it. The call ends nobody if the database has
+     * the routine {@code fencing_guard_ends_no_session()}.
      *
      * @param resource the resource
      * @param token the token of the valid lease
@@ -55,7 +56,7 @@ public final class OperatorCalls {
      */
     public static FenceCall endStuck(String resource, FencingToken token) {
         return new FenceCall(
-                "search for a stuck holder", FenceFunction.END_STUCK.call(), 0, List.of(resource, token.value()));
+                "search for a stuck holder", FenceFunction.END_STUCK_2.call(), 0, List.of(resource, token.value()));
     }
 
     /**

@@ -28,6 +28,9 @@ public enum StatementKind {
     /** A setting for the schema in which the session looks for names. */
     SCHEMA,
 
+    /** The lock of a table, which may precede the snapshot of its transaction, but blocks others like a write. */
+    TABLE_LOCK,
+
     /** The mark of a batch, whose statements a driver in auto-commit may commit one by one. */
     SERIES,
 

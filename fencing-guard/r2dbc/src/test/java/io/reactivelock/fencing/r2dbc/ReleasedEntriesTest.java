@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Entries on an upgraded schema, while released instances start and install their functions again. */
 @Tag("full")
@@ -62,6 +63,19 @@ class ReleasedEntriesTest extends EntryFixture {
         assertThat(open().ask("SET lock_timeout = '50ms'", advance)).isEqualTo("55P03");
 
         assertThat(holder.ask("COMMIT", UNITS)).isEqualTo("99");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CURRENT", "CURRENT SIXTH"})
+    void anAdvanceEndsAHolderOfThePreviousRelease(String starts) {
+        GuardVersion.startAll(starts, database);
+        Terminal holder = open();
+        assertThat(holder.ask("BEGIN", "CALL fencing_guard3_enter(" + lease("a", 10) + ")", SELL, UNITS))
+                .isEqualTo("99");
+
+        assertThat(open().ask(ADVANCE, UNITS)).isEqualTo("100");
+
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
     }
 
     @Test

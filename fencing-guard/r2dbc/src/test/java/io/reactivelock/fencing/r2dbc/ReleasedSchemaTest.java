@@ -61,6 +61,9 @@ class ReleasedSchemaTest {
         "THIRD, CURRENT THIRD",
         "FOURTH, CURRENT FOURTH",
         "FIFTH, CURRENT FIFTH",
+        "SIXTH, CURRENT SIXTH",
+        "CURRENT, SIXTH",
+        "SIXTH, SIXTH",
         "CURRENT, SECOND",
         "CURRENT, FIRST",
         "FIRST, CURRENT FIRST",
@@ -89,7 +92,7 @@ class ReleasedSchemaTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD", "FOURTH CURRENT", "FIFTH CURRENT"
+            strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD", "FOURTH CURRENT", "FIFTH CURRENT", "CURRENT SIXTH"
             })
     void releasedInstancesWorkAfterTheUpgrade(String starts) {
         createWithEnforcedTable(GuardVersion.FIRST);

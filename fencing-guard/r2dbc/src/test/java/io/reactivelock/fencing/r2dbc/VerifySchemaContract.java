@@ -2,15 +2,21 @@ package io.reactivelock.fencing.r2dbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
+import java.util.Arrays;
 import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -79,6 +85,34 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
             assertReportsMissing("relation \"fencing_guard_operation\"");
 
             await(verifying.createSchema().then(verifying.verifySchema()));
+        }
+
+        @ParameterizedTest
+        @CsvSource({"CURRENT, fencing_guard_vet", "CURRENT, fencing_guard_bury", "SIXTH, fencing_guard_write"})
+        void namesADisabledTrigger(String version, String trigger) { // E1
+            GuardVersion.valueOf(version).start(own);
+            await(verifying.verifySchema());
+
+            own.execute("ALTER TABLE fencing_guard DISABLE TRIGGER " + trigger);
+
+            assertReportsMissing("disabled or missing: " + trigger);
+            await(verifying.createSchema().then(verifying.verifySchema()));
+        }
+
+        @Test
+        void aWriteLeavesNoKeepAliveSettingInItsSession() { // E13
+            GuardSubject single = single(own);
+            Function<GuardSession, Mono<String>> show = session -> session.text("SHOW tcp_keepalives_idle");
+            await(single.createSchema().then(single.advance(resource, first)));
+            await(borrowing(single, session -> session.run("SET tcp_keepalives_idle = 77")));
+            LockClient locks = LockClient.create(InMemoryLockBackend.create());
+
+            String inWrite = await(single.write(resource, first, show));
+            String inLockAndWrite = await(single.lockAndWrite(locks, LockRequest.of(resource), show));
+            String afterwards = await(borrowing(single, show));
+
+            assertThat(Arrays.asList(inWrite, inLockAndWrite, afterwards)).containsExactly("30", "30", "77");
+            await(locks.close());
         }
 
         @Test

@@ -24,7 +24,6 @@ import io.reactivelock.fencing.postgresql.OwnTransaction;
 import io.reactivelock.shared.internal.TextCache;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import io.reactivelock.sql.internal.StandbyWarning;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -41,30 +40,33 @@ public final class PostgresDialect implements Dialect {
     private static final String IS_NEW_TRANSACTION =
             "pg_catalog.now() OPERATOR(pg_catalog.=) pg_catalog.statement_timestamp()";
 
-    private static final String LOCATE = "SELECT relnamespace::pg_catalog.regnamespace::pg_catalog.text,"
-            + " pg_catalog.pg_backend_pid() FROM pg_catalog.pg_class WHERE oid OPERATOR(pg_catalog.=)"
-            + " pg_catalog.to_regclass('fencing_guard')::pg_catalog.oid";
-
     /** The warning with which the fence's trigger reports a session that it has ended. */
     private static final String ENDED = "01FG0";
 
     private static final Pattern ENDED_SESSION =
             Pattern.compile("ended session (\\d+), whose transaction outlasted its lease of \"(.*)\"", Pattern.DOTALL);
 
+    /** The server ends a process and not a transaction, and no query can close the time before that signal arrives. */
+    private static final String ENDED_BEHIND_POOLER = "The guard has ended a session behind a pooler. If its transaction"
+            + " finished at that moment, the pooler may have given the session to another client, whose statement has"
+            + " then failed. To rule that out, create fencing_guard_ends_no_session() in the database";
+
     private final GuardObservation observation;
     private final SqlPool<?> pool;
     private final FenceErrors errors;
     private final String begin;
     private final PreparedCalls calls;
+    private final InstalledSchema schema;
 
     /** The guard's statements with the name of each schema. Literals are added later, so all leases share an entry. */
-    private final TextCache<TextCache<String>> qualified = new TextCache<>(schema ->
-            new TextCache<>(sql -> StatementText.qualified(sql, PostgresStatements.code(sql, false), schema)));
+    private final TextCache<TextCache<String>> qualified = new TextCache<>(name ->
+            new TextCache<>(sql -> StatementText.qualified(sql, PostgresStatements.code(sql, false), name)));
 
     public PostgresDialect(SqlPool<?> pool, FencingGuardOptions options) {
         this.observation = GuardObservation.of(options);
         this.pool = pool;
         this.calls = new PreparedCalls(pool);
+        this.schema = new InstalledSchema(pool, calls);
         this.errors = new FenceErrors(pool::state);
         this.begin = OwnTransaction.begin(options);
     }
@@ -99,6 +101,10 @@ public final class PostgresDialect implements Dialect {
 
     PreparedCalls calls() {
         return calls;
+    }
+
+    InstalledSchema schema() {
+        return schema;
     }
 
     /**
@@ -232,11 +238,7 @@ public final class PostgresDialect implements Dialect {
 
     @Override
     public Mono<String> locate(Link<?> link) {
-        return link.send(LOCATE)
-                .filter(reply -> !reply.rows().isEmpty())
-                .doOnNext(
-                        reply -> calls.noteProcess(link, ((Number) Objects.requireNonNull(reply.value(1))).longValue()))
-                .map(Reply::text);
+        return schema.locate(link);
     }
 
     @Override
@@ -264,6 +266,9 @@ public final class PostgresDialect implements Dialect {
                 Matcher ended = ENDED_SESSION.matcher(notice.message());
                 if (ended.find()) {
                     observation.sessionEnded(ended.group(2), Long.parseLong(ended.group(1)));
+                    if (calls.hasPooler()) {
+                        schema.warnOnce(ENDED_BEHIND_POOLER);
+                    }
                 }
             }
         }

@@ -8,6 +8,7 @@ import io.reactivelock.fencing.internal.Beginning;
 import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.fencing.internal.StatementKind;
@@ -18,6 +19,7 @@ import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -37,21 +39,16 @@ import reactor.core.publisher.Mono;
  * the same, behind a pooler              in a hidden transaction, where the server refuses a procedure's commit
  * any other write                        in a hidden transaction, which the driver does not know of
  * </pre>
+ *
+ * <p>A transaction that starts with LOCK TABLE also gets an entry of the whole session.
  */
 final class PostgresEntries implements Entries {
 
     /** The SQLSTATEs of the guard's routines, and those of a missing table or routine. */
     private static final Pattern OF_GUARD = Pattern.compile("FG...|42P01|42883");
 
-    private static final String ENTER = "CALL fencing_guard3_enter(" + PostgresText.LEASE + ")";
-
-    /** The server keeps the plan of a prepared query, but not that of a CALL. The condition spares the reply a row. */
-    private static final String ENTER_PREPARED =
-            "SELECT WHERE fencing_guard_enter_prepared(" + PostgresText.LEASE + ") ISNULL";
-
-    private static final String ENTER_SESSION =
-            "SELECT fencing_guard_enter_session(" + PostgresText.LEASE + ", $4::pg_catalog.int4)";
-    private static final String LEAVE_SESSION = "SELECT fencing_guard_leave_session($1::pg_catalog.text)";
+    /** The SQLSTATEs of an entry that meets a higher fence, an uncommitted advance, or a disabled trigger. */
+    private static final Set<String> LOST_ENTRY = Set.of("FG001", "55P03", "42883");
 
     private static final String ABORTED = "25P02";
     private static final String CANNOT_COMMIT = "2D000";
@@ -63,15 +60,26 @@ final class PostgresEntries implements Entries {
     private final PostgresFences fences;
     private final PostgresDialect dialect;
     private final String what;
-    private final SortedMap<String, FencingToken> tokens;
+    private final SessionNotes notes;
+
+    /** The resource, the token and the holder of each lease. */
+    private final List<List<Object>> leases;
+
+    private final SessionEntry sessionEntry;
 
     private volatile @Nullable Sql entry;
 
     /** Whether an entry has been sent. This only saves calls, because the server keeps its own note of the entry. */
     private volatile boolean hasEntered;
 
-    /** Whether the session may hold an entry that outlasts commits, and that it must leave before it is reused. */
-    private volatile boolean hasSessionEntry;
+    /** Whether a statement was sent in auto-commit under the session's entry, so that it may have committed. */
+    private volatile boolean runsAlone;
+
+    /** Whether the application has sent a statement in this transaction. */
+    private volatile boolean hasStatements;
+
+    /** The begin of this transaction, or null if the guard could not repeat it. */
+    private volatile @Nullable Mono<Void> beginAgain;
 
     /** Whether the transaction began in auto-commit, so that the driver may refuse to end it. */
     private volatile boolean isBegunByText;
@@ -87,12 +95,16 @@ final class PostgresEntries implements Entries {
             PostgresFences fences,
             PostgresDialect dialect,
             String what,
-            SortedMap<String, FencingToken> tokens) {
+            SortedMap<String, FencingToken> tokens,
+            SessionNotes notes) {
         this.link = link;
         this.fences = fences;
         this.dialect = dialect;
         this.what = what;
-        this.tokens = tokens;
+        this.notes = notes;
+        this.leases = new ArrayList<>(tokens.size());
+        tokens.forEach((resource, token) -> leases.add(fences.parameters(resource, token)));
+        this.sessionEntry = new SessionEntry(link, leases);
     }
 
     @Override
@@ -102,6 +114,10 @@ final class PostgresEntries implements Entries {
 
     @Override
     public Mono<Void> advance(SortedMap<String, FencingToken> due) {
+        // No transaction is open, so one that follows without a call of begin has no settings to repeat.
+        beginAgain = Mono.defer(() -> link.session().state() == SqlSession.State.OPEN
+                ? Mono.empty()
+                : link.send("BEGIN").then());
         if (due.isEmpty()) {
             return Mono.empty();
         }
@@ -123,6 +139,8 @@ final class PostgresEntries implements Entries {
     @Override
     public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
         needsDriver |= beginning.setsIsolation();
+        // A driver that begins twice with an isolation level takes it for the level of the session afterwards.
+        beginAgain = needsDriver || link.session().state() == SqlSession.State.OPEN ? null : ofDriver;
         return ofDriver;
     }
 
@@ -135,16 +153,20 @@ final class PostgresEntries implements Entries {
     public Mono<Void> beforeAlone(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         isBegunByText = true;
+        hasStatements = true;
         if (!statement.mayWrite()) {
-            return advance(due);
+            return statement.has(StatementKind.TABLE_LOCK)
+                    ? enterSession(advancing(due)).then()
+                    : advance(due);
         }
         if (!statement.mayChangeTransaction()
                 && !statement.has(StatementKind.MODE)
                 && !statement.has(StatementKind.SERIES)) {
             return hide(due);
         }
-        return enterSession(due).flatMap(isDirect -> {
+        return enterSession(advancing(due)).flatMap(isDirect -> {
             if (isDirect) {
+                runsAlone = true;
                 return Mono.empty();
             }
             return statement.worksAfterEnd() ? Mono.error(refusal(POOLER, null)) : hide(new TreeMap<>());
@@ -168,23 +190,42 @@ final class PostgresEntries implements Entries {
         return open(due);
     }
 
+    /** Enters for the whole session after a script, and emits false behind a pooler. */
+    private Mono<Boolean> enterSession(PostgresScript script) {
+        // The entry of the transaction demands the triggers, on which that of the session rests too.
+        return sessionEntry.enter(entering(script.add(PostgresFences.OWN_BEGIN)), this::own);
+    }
+
     /**
-     * Enters for the whole session, so that the entry survives the commits of a procedure or a batch. Emits false
-     * behind a pooler, which could give the session and its entry to another client. The server recognises a pooler by
-     * the process id in the client's greeting, which is then not its own.
+     * Enters ahead of a LOCK TABLE that starts a transaction, so that the next holder can free the table. An entry of
+     * the transaction would take its snapshot before that lock, and fix its isolation level. The session enters
+     * instead, and the transaction, which is still empty, begins again.
      */
-    private Mono<Boolean> enterSession(SortedMap<String, FencingToken> due) {
-        // The flag comes first, because a script that fails halfway can have entered some of the resources.
-        hasSessionEntry = true;
-        PostgresScript script = advancing(due).add(PostgresFences.OWN_BEGIN);
-        tokens.forEach((resource, token) -> {
-            List<Object> values = new ArrayList<>(fences.parameters(resource, token));
-            values.add((int) link.session().greetedId());
-            script.add(ENTER_SESSION, values);
-        });
-        return own(script.add("COMMIT"))
-                .map(reply -> hasSessionEntry = Boolean.TRUE.equals(
-                        reply.rows().get(reply.rows().size() - 1).get(0)));
+    private Mono<Void> enterAheadOfLock(UnaryOperator<Mono<Void>> step) {
+        Mono<Void> again = beginAgain;
+        if (again == null || notes.isExposed() || dialect.calls().hasPooler()) {
+            return Mono.empty();
+        }
+        return step.apply(
+                Mono.defer(() -> enterSession(new PostgresScript().add("ROLLBACK"))).then(again));
+    }
+
+    /**
+     * Leaves after a statement that may have committed, and checks the tokens once more. No fence can rise beside the
+     * session's entry, so a refusal shows that the statement has lost it. Its commits cannot be undone then.
+     */
+    private Mono<Void> leaveAfterAlone() {
+        return sessionEntry
+                .leave(entering(new PostgresScript().add(PostgresFences.OWN_BEGIN)))
+                .onErrorResume(error -> LOST_ENTRY.contains(String.valueOf(dialect.state(error)))
+                        ? Mono.error(new FencingGuardException(
+                                Kind.UNKNOWN,
+                                what + ": the statement has lost the guard's advisory lock, and may have committed"
+                                        + " after a later holder; check the data, and do not call"
+                                        + " pg_advisory_unlock_all under a lock",
+                                error))
+                        // The statement keeps its outcome, and the rollback that follows leaves the session.
+                        : Mono.empty());
     }
 
     /**
@@ -194,10 +235,15 @@ final class PostgresEntries implements Entries {
      */
     @Override
     public Mono<Void> before(UserStatement statement, boolean isReadOnly, UnaryOperator<Mono<Void>> step) {
+        boolean isFirst = !hasStatements && !hasEntered;
+        hasStatements = true;
         if (statement.has(StatementKind.COMMIT)) {
             // The commit of an aborted transaction rolls back, unless the text returns to a savepoint first.
             boolean mayRecover = !hasEntered && statement.mayWrite() && statement.has(StatementKind.SETTING);
             return step.apply(check().onErrorComplete(error -> isAborted(error) && !mayRecover));
+        }
+        if (isFirst && !isReadOnly && statement.has(StatementKind.TABLE_LOCK) && !statement.needsEntry(false)) {
+            return enterAheadOfLock(step);
         }
         if (hasEntered || !statement.needsEntry(isReadOnly) || statement.has(StatementKind.MODE)) {
             return Mono.empty();
@@ -214,7 +260,7 @@ final class PostgresEntries implements Entries {
 
     @Override
     public boolean mayCommit(UserStatement statement) {
-        return hasSessionEntry || statement.has(StatementKind.COMMIT);
+        return runsAlone || statement.has(StatementKind.COMMIT);
     }
 
     @Override
@@ -227,7 +273,7 @@ final class PostgresEntries implements Entries {
         hasEntered &= !statement.ends();
         isHidden &= !statement.opens();
         if (link.session().state() != SqlSession.State.OPEN) {
-            return Mono.just(Sequel.LEAVE);
+            return (runsAlone ? leaveAfterAlone() : Mono.<Void>empty()).thenReturn(Sequel.LEAVE);
         }
         if (isHidden && hasFailed && hasEntered) {
             // The driver may have failed by itself, after a write. The entry still holds, and a check could only fail.
@@ -251,7 +297,7 @@ final class PostgresEntries implements Entries {
 
     @Override
     public boolean hasEntered() {
-        return hasEntered || hasSessionEntry;
+        return hasEntered || sessionEntry.mayBeHeld();
     }
 
     @Override
@@ -288,26 +334,14 @@ final class PostgresEntries implements Entries {
     }
 
     private Mono<Void> leave() {
-        Mono<Void> ofSession = hasSessionEntry ? leaveSession() : Mono.empty();
         hasEntered = false;
-        hasSessionEntry = false;
+        runsAlone = false;
+        hasStatements = false;
+        beginAgain = null;
         isBegunByText = false;
         isHidden = false;
         needsDriver = false;
-        return ofSession;
-    }
-
-    /**
-     * Ends the session's entry. If that fails, the connection is closed, because the next holder would otherwise end
-     * the session under a later borrower. The application's statements have their outcome, so they get no error.
-     */
-    private Mono<Void> leaveSession() {
-        PostgresScript script = new PostgresScript().add("BEGIN");
-        tokens.keySet().forEach(resource -> script.add(LEAVE_SESSION, List.of(resource)));
-        return link.send(script.add("COMMIT").toSql(false))
-                .doOnError(e -> link.markUnusable())
-                .onErrorComplete()
-                .then();
+        return sessionEntry.leave();
     }
 
     private boolean isAborted(Throwable error) {
@@ -362,8 +396,8 @@ final class PostgresEntries implements Entries {
     }
 
     private PostgresScript entering(PostgresScript script) {
-        String call = dialect.calls().preparesScripts(link) ? ENTER_PREPARED : ENTER;
-        tokens.forEach((resource, token) -> script.add(call, fences.parameters(resource, token)));
+        String call = dialect.schema().entry(link);
+        leases.forEach(lease -> script.add(call, lease));
         return script;
     }
 }

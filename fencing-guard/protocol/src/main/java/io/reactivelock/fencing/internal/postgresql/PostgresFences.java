@@ -46,6 +46,9 @@ final class PostgresFences implements Fences {
     /** Begins a transaction of the guard, whatever defaults an application has given its session. */
     static final String OWN_BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE";
 
+    private static final String STATEMENT_TIMEOUT = "57014";
+    private static final String NO_ROUTINE = "42883";
+
     private static final Logger LOG = Loggers.getLogger(PostgresFences.class);
 
     private final CallRunner<?> runner;
@@ -68,12 +71,22 @@ final class PostgresFences implements Fences {
 
     @Override
     public Mono<Void> createSchema() {
-        return committed(fence.createSchema()).then();
+        FenceCall call = fence.createSchema();
+        InstalledSchema schema = dialect.schema();
+        return committed(call)
+                .doOnSuccess(created -> schema.upgraded())
+                .then(runner.ask(call.what(), schema::warnOfGaps));
     }
 
     @Override
     public Mono<Void> verifySchema() {
-        return ask(fence.verifySchema()).then();
+        FenceCall call = fence.verifySchema();
+        InstalledSchema schema = dialect.schema();
+        return runner.ask(
+                call.what(),
+                link -> link.row(call)
+                        .then(schema.requireTriggers(link, call.what()))
+                        .then(schema.warnOfGaps(link)));
     }
 
     @Override
@@ -137,11 +150,16 @@ final class PostgresFences implements Fences {
         return committed(fence.advance(rows, key, token)).then();
     }
 
-    /** The caller does not wait, because it may hold the pool's only connection. */
+    /**
+     * The caller does not wait, because it may hold the pool's only connection. A short statement timeout ends the wait
+     * for a fence before the lock timeout can.
+     */
     @Override
     public void endStuckHolder(String resource, FencingToken token, FencingGuardException error) {
-        if (errors.isLockTimeout(error)) {
-            committed(OperatorCalls.endStuck(resource, token))
+        if (errors.isLockTimeout(error) || hasState(error, STATEMENT_TIMEOUT)) {
+            FenceCall call = OperatorCalls.endStuck(resource, token);
+            committed(call)
+                    .onErrorResume(e -> hasState(e, NO_ROUTINE), outdated -> committed(ofPreviousRelease(call)))
                     .subscribe(
                             null,
                             e -> LOG.warn(
@@ -149,6 +167,15 @@ final class PostgresFences implements Fences {
                                             + "'; end that holder's session if it stays",
                                     e));
         }
+    }
+
+    private boolean hasState(Throwable translated, String state) {
+        Throwable cause = translated.getCause();
+        return cause != null && state.equals(dialect.state(cause));
+    }
+
+    private static FenceCall ofPreviousRelease(FenceCall call) {
+        return new FenceCall(call.what(), call.sql().replace("_2(", "("), call.first(), call.parameters());
     }
 
     /** After a lock timeout, a second statement finds the blocking session, so that the error can name it. */
@@ -262,7 +289,7 @@ final class PostgresFences implements Fences {
 
     @Override
     public Entries entries(Link<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionNotes notes) {
-        return new PostgresEntries(callers, this, dialect, what, tokens);
+        return new PostgresEntries(callers, this, dialect, what, tokens, notes);
     }
 
     @Override

@@ -90,7 +90,6 @@ final class PostgresStatements {
             case "prepare" -> isOfTransaction ? StatementKind.COMMIT : StatementKind.READ;
             case "reset",
                     "show",
-                    "lock",
                     "listen",
                     "unlisten",
                     "release",
@@ -98,6 +97,7 @@ final class PostgresStatements {
                     "discard",
                     "close",
                     "checkpoint" -> StatementKind.SETTING;
+            case "lock" -> StatementKind.TABLE_LOCK;
             case "savepoint", "fetch", "move" -> StatementKind.READ;
             case "select", "with", "values", "table", "declare" -> StatementText.ofQuery(statement);
             // With ANALYZE, the server runs the statement that it explains.

@@ -46,9 +46,15 @@ final class PreparedCalls {
      * are not prepared there, because the script of a commit cannot be repeated after its failure.
      */
     void noteProcess(Link<?> link, long process) {
-        if (preparesScripts(link) && link.session().greetedId() != process) {
+        long greeted = link.session().greetedId();
+        // A session that hides its id gives no sign of a pooler, but must not risk a prepared script either.
+        if (greeted != process && (greeted != -1 || preparesScripts(link))) {
             hasPooler = true;
         }
+    }
+
+    boolean hasPooler() {
+        return hasPooler;
     }
 
     /**

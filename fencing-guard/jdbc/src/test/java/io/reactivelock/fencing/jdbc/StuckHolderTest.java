@@ -1,0 +1,91 @@
+package io.reactivelock.fencing.jdbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.PostgresServer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyIn;
+import reactor.util.retry.Retry;
+
+/** An earlier holder has locked the fence, and stops in the middle of a COPY, which only JDBC can send in parts. */
+@Tag("full")
+class StuckHolderTest {
+    private final Database database = Database.create(PostgresServer.shared());
+    private Connection earlier;
+    private CopyIn copy;
+
+    @BeforeEach
+    void stopInARequest() throws SQLException {
+        database.execute("SELECT fencing_guard_advance('a', 1, repeat('1', 32), 120000)");
+        earlier = connections(Map.of()).getConnection();
+        earlier.setAutoCommit(false);
+        try (Statement statement = earlier.createStatement()) {
+            statement.execute("SELECT FROM fencing_guard WHERE resource = 'a' FOR UPDATE");
+        }
+        PGConnection driver = earlier.unwrap(PGConnection.class);
+        copy = driver.getCopyAPI().copyIn("COPY log (resource) FROM STDIN");
+        database.await(
+                "SELECT count(*) FROM pg_stat_activity WHERE state_change < now() - interval '1 s' AND pid = "
+                        + driver.getBackendPID(),
+                1);
+    }
+
+    @AfterEach
+    void drop() throws SQLException {
+        earlier.close();
+        database.execute("DROP SCHEMA " + database.schema() + " CASCADE");
+    }
+
+    @Test
+    void theSwitchSparesIt() throws SQLException { // E13
+        database.execute("CREATE FUNCTION fencing_guard_ends_no_session() RETURNS void LANGUAGE sql AS ''");
+
+        database.execute("SELECT fencing_guard_end_stuck_2('a', 2)");
+
+        assertThat(copy.endCopy()).isZero();
+    }
+
+    /** The schema of the previous release lacks the newer routine. */
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT 1", "DROP FUNCTION fencing_guard_end_stuck_2"})
+    void aSuccessorWithAShortStatementTimeoutEndsIt(String preparation) { // E13
+        database.execute(preparation);
+        LockClient locks = LockClient.create(InMemoryLockBackend.create());
+        Lease lease = Objects.requireNonNull(
+                locks.acquire(LockRequest.of("a").leaseTime(Duration.ofHours(1)).tokenAbove(1))
+                        .block(PATIENCE));
+
+        JdbcFencingGuard.create(connections(Map.of("statement_timeout", "300")))
+                .advance("a", lease.token())
+                .retryWhen(Retry.indefinitely().filter(FencingGuardException.class::isInstance))
+                .contextWrite(lease::putInto)
+                .block(PATIENCE);
+
+        assertThat(database.highest("a")).isEqualTo(lease.token().value());
+        locks.close().block(PATIENCE);
+    }
+
+    private DataSource connections(Map<String, String> settings) {
+        return Driver.POSTGRESQL.connections(database, database.host(), database.port(), settings);
+    }
+}

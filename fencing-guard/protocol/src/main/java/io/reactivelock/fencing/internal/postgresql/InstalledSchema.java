@@ -1,0 +1,182 @@
+package io.reactivelock.fencing.internal.postgresql;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.SqlPool;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import reactor.core.publisher.Mono;
+import reactor.util.Loggers;
+
+/**
+ * The guard's objects as the sessions of one pool find them: their schema, their version, their triggers and the rights
+ * on them. All questions read only the catalogue, so they also serve the schema of the previous release. Thread-safe.
+ */
+final class InstalledSchema {
+    /** The table of the fences, and whether the script of this release has run. */
+    private static final String FENCE = """
+            WITH fence AS (SELECT oid AS id, relnamespace AS space, relowner AS owner,
+                pg_catalog.to_regprocedure(pg_catalog.concat(relnamespace::pg_catalog.regnamespace,
+                    '.fencing_guard3_enter_2(pg_catalog.text, pg_catalog.int8, pg_catalog.text)')) IS NOT NULL AS is_current
+                FROM pg_catalog.pg_class WHERE oid = pg_catalog.to_regclass('fencing_guard')::pg_catalog.oid)
+            """;
+
+    private static final String LOCATE = query(
+            "SELECT space::pg_catalog.regnamespace::pg_catalog.text, pg_catalog.pg_backend_pid(), is_current FROM fence");
+
+    /** Replies with the triggers that do not run. Safety rests on each of them. */
+    private static final String IDLE_TRIGGERS = query("""
+            SELECT name FROM fence, pg_catalog.unnest(ARRAY['rise', 'floor', 'truncate', 'bury', 'begin', 'merge_floor',
+                CASE WHEN is_current THEN 'vet' ELSE 'write' END, CASE WHEN is_current THEN 'exclude' ELSE 'former' END
+            ]) AS suffix, pg_catalog.concat('fencing_guard_', suffix) AS name
+            WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_trigger
+                WHERE tgrelid = id AND tgname = name::pg_catalog.name AND (tgenabled = 'A' OR tgenabled = 'O'))""");
+
+    /**
+     * Replies with a sentence for each gap that only some programs would meet. A cascade runs as the owner of the table
+     * that it changes, and a definer's routine as its own owner. Neither may return to the rights of the login role.
+     */
+    private static final String GAPS = query("""
+            , enforced AS (SELECT DISTINCT tgrelid AS relation, tgenabled = 'A' OR tgenabled = 'O' AS is_on
+                FROM fence, pg_catalog.pg_proc, pg_catalog.pg_trigger
+                WHERE pronamespace = space AND proname = 'fencing_guard_unfenced' AND tgfoid = pg_proc.oid),
+            writer AS (SELECT relowner AS role FROM enforced, pg_catalog.pg_class, pg_catalog.pg_constraint
+                WHERE pg_class.oid = relation AND conrelid = relation
+                    AND (confdeltype = ANY ('{c,n,d}') OR confupdtype = ANY ('{c,n,d}'))
+                UNION SELECT proowner FROM enforced, pg_catalog.pg_proc
+                WHERE prosecdef AND pg_catalog.has_table_privilege(proowner, relation, 'INSERT, UPDATE, DELETE')),
+            ending AS (SELECT FROM fence WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_proc
+                WHERE pronamespace = space AND proname = 'fencing_guard_ends_no_session'))
+            SELECT pg_catalog.format('The search_path starts with the schema %I, but leads to the fencing guard in %s.'
+                ' All applications that use this guard must share one lock store. If it belongs to another'
+                ' application, run createSchema() with only your own schema on the search_path',
+                pg_catalog.current_schema(), space::pg_catalog.regnamespace)
+            FROM fence, pg_catalog.pg_namespace
+            WHERE pg_namespace.oid = space AND NOT nspname = pg_catalog.current_schema()
+            UNION ALL
+            SELECT pg_catalog.format('The trigger %s does not run under session_replication_role=replica, where a'
+                ' change of a fence would stop no stale holder. Run createSchema() or its SQL script', tgname)
+            FROM fence, pg_catalog.pg_trigger WHERE tgrelid = id AND tgenabled = 'O'
+                AND (tgname = 'fencing_guard_vet' OR tgname = 'fencing_guard_exclude')
+            UNION ALL
+            SELECT pg_catalog.format('The enforced table %s has a disabled trigger, so it accepts writes without a lock.'
+                ' Call enforce again', relation::pg_catalog.regclass)
+            FROM enforced WHERE NOT is_on
+            UNION ALL
+            SELECT pg_catalog.format('The role %1$s cannot read the fences, so enforced tables reject its cascades and'
+                ' its SECURITY DEFINER routines. Run GRANT USAGE ON SCHEMA %2$s TO %1$s; GRANT SELECT ON'
+                ' %2$s.fencing_guard TO %1$s', role::pg_catalog.regrole, space::pg_catalog.regnamespace)
+            FROM fence, writer WHERE NOT (pg_catalog.has_table_privilege(role, id, 'SELECT')
+                AND pg_catalog.has_schema_privilege(role, space, 'USAGE'))
+            UNION ALL
+            SELECT pg_catalog.format('The role %I lacks a right that the fencing guard needs %s. Run GRANT %s TO %1$I',
+                current_user, purpose, pg_catalog.string_agg(privilege, pg_catalog.format(' TO %I; GRANT ', current_user)))
+            FROM (
+                SELECT purpose, pg_catalog.format('%s ON %s', action, relation) AS privilege FROM (VALUES
+                    ('fencing_guard', '{SELECT,INSERT,UPDATE}'::pg_catalog.text[], 'to advance and check a fence'),
+                    ('fencing_guard_operation', '{SELECT,INSERT,UPDATE,DELETE}', 'for writeOnce and Once'),
+                    ('pg_catalog.pg_locks', '{SELECT}', 'to find a paused holder, and after a procedure or a batch'),
+                    ('pg_catalog.pg_stat_activity', '{SELECT}', 'to find a holder that hangs in a request')
+                ) AS needed (relation, actions, purpose), pg_catalog.unnest(actions) AS action
+                WHERE NOT pg_catalog.has_table_privilege(relation, action)
+                    AND NOT pg_catalog.has_table_privilege(session_user, relation, action)
+                UNION ALL
+                SELECT 'to call its routines', pg_catalog.concat('EXECUTE ON ROUTINE ', oid::pg_catalog.regprocedure)
+                FROM fence, pg_catalog.pg_proc WHERE NOT pg_catalog.has_function_privilege(oid, 'EXECUTE') AND (
+                    pronamespace = space AND pg_catalog.textregexeq(proname::pg_catalog.text,
+                        '^fencing_guard3{0,1}_') AND NOT pg_catalog.textregexeq(proname::pg_catalog.text,
+                        '_(raise|lower|clean|ends_no_session)$')
+                    OR proname = 'pg_lock_status' OR proname = 'pg_terminate_backend' AND EXISTS (SELECT FROM ending))
+            ) AS missing GROUP BY purpose
+            UNION ALL
+            SELECT pg_catalog.format('The role %I cannot end a paused holder that has logged in as %s. If they take the'
+                ' same locks, run GRANT pg_signal_backend TO %1$I', session_user,
+                pg_catalog.string_agg(pg_catalog.quote_ident(rolname), ' or '))
+            FROM fence, ending, pg_catalog.pg_roles
+            WHERE rolcanlogin AND NOT rolsuper AND NOT oid = owner AND pg_catalog.has_table_privilege(oid, id, 'UPDATE')
+                AND NOT pg_catalog.pg_has_role(session_user, oid, 'USAGE')
+                AND NOT pg_catalog.pg_has_role(session_user, 'pg_signal_backend', 'USAGE')
+            HAVING NOT pg_catalog.count(*) = 0""");
+
+    private static final String NO_RIGHT = "42501";
+
+    private final SqlPool<?> pool;
+    private final PreparedCalls calls;
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+
+    /** Whether a session has found the schema of an earlier release. Its routines also exist in today's schema. */
+    private volatile boolean isOutdated;
+
+    InstalledSchema(SqlPool<?> pool, PreparedCalls calls) {
+        this.pool = pool;
+        this.calls = calls;
+    }
+
+    /** Names the schema of each comparison, because another role's operator on the search_path could match better. */
+    private static String query(String rest) {
+        return (FENCE + rest).replace(" = ", " OPERATOR(pg_catalog.=) ");
+    }
+
+    /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
+    Mono<String> locate(Link<?> link) {
+        return link.send(LOCATE)
+                .filter(reply -> !reply.rows().isEmpty())
+                .doOnNext(reply -> {
+                    calls.noteProcess(link, ((Number) Objects.requireNonNull(reply.value(1))).longValue());
+                    if (!Boolean.TRUE.equals(reply.value(2))) {
+                        isOutdated = true;
+                        warnOnce("The fencing guard in the schema " + reply.text() + " is from an earlier release. It"
+                                + " ignores fencing_guard_ends_no_session, and its transactions do not notice a"
+                                + " disabled trigger. Run createSchema() or its SQL script, and restart");
+                    }
+                })
+                .map(Reply::text);
+    }
+
+    /** Notes that the script of this release has run. */
+    void upgraded() {
+        isOutdated = false;
+    }
+
+    /** Returns the statement with which a transaction enters a resource. */
+    String entry(Link<?> link) {
+        // The server keeps the plan of a prepared query, but not that of a CALL. The condition spares the reply a row.
+        String version = isOutdated ? "(" : "_2(";
+        return calls.preparesScripts(link)
+                ? "SELECT WHERE fencing_guard_enter_prepared" + version + PostgresText.LEASE + ") ISNULL"
+                : "CALL fencing_guard3_enter" + version + PostgresText.LEASE + ")";
+    }
+
+    /** Fails unless each trigger of the fences runs. */
+    Mono<Void> requireTriggers(Link<?> link, String what) {
+        return link.send(IDLE_TRIGGERS).map(Reply::texts).flatMap(idle -> idle.isEmpty()
+                ? Mono.empty()
+                : Mono.error(new FencingGuardException(
+                        Kind.PERMANENT,
+                        what + ": run createSchema() or its SQL script for PostgreSQL: these triggers are disabled or"
+                                + " missing: " + String.join(", ", idle),
+                        null)));
+    }
+
+    /** Warns about each gap that only some programs would meet, such as a missing right. */
+    Mono<Void> warnOfGaps(Link<?> link) {
+        return link.send(GAPS)
+                .map(Reply::texts)
+                .onErrorResume(
+                        error -> NO_RIGHT.equals(pool.state(error)),
+                        error -> Mono.just(List.of("Could not check the rights of the fencing guard, so compare them"
+                                + " with the page for database administrators: " + error.getMessage())))
+                .doOnNext(gaps -> gaps.forEach(this::warnOnce))
+                .then();
+    }
+
+    void warnOnce(String warning) {
+        if (warned.add(warning)) {
+            Loggers.getLogger(InstalledSchema.class).warn(warning);
+        }
+    }
+}
