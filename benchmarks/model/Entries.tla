@@ -17,10 +17,11 @@ CONSTANTS
   Sessions,
   MaxToken,
   Database,  \* "postgresql" or "mysql"
+  Admin,     \* what the administrator does: "nothing", "forbidsEnding" or, on PostgreSQL, "disablesTriggers"
   Variant    \* "asBuilt", or the mistake that is made
 
 VARIABLES
-  fence,    \* the committed token, and whether a released client has set it
+  fence,    \* the committed token, whether a released client has set it, and whether its triggers run
   advance,  \* the advance that has locked the fence's row. Its steps: none, locked, looked, changed, lookedAgain
   session,  \* of each session. Its steps: idle, open, entered, checked, committed (only a procedure), over
   reader,   \* the highest token whose holder has read the data
@@ -30,17 +31,19 @@ vars == <<fence, advance, session, reader, faults>>
 
 Is(variant) == Variant = variant
 OnPostgres == Database = "postgresql"
+HasSwitch == Admin = "forbidsEnding"
 
 \* A snapshot is a transaction above READ COMMITTED. MySQL's check is a locking read, which ignores the snapshot.
 Kinds == IF OnPostgres THEN {"transaction", "snapshot", "procedure"} ELSE {"transaction", "procedure"}
 
 NoAdvance == [step |-> "none", token |-> 0, isReleased |-> FALSE]
 Session(step, kind, token, first) ==
-  [step |-> step, kind |-> kind, token |-> token, first |-> first, hasEntry |-> FALSE, isSignalled |-> FALSE]
+  [step |-> step, kind |-> kind, token |-> token, first |-> first, hasEntry |-> FALSE, isSignalled |-> FALSE,
+   seesNewTriggers |-> FALSE]
 Over == Session("over", "none", 0, 0)
 
 Init ==
-  /\ fence = [token |-> 1, isReleased |-> FALSE]
+  /\ fence = [token |-> 1, isReleased |-> FALSE, hasTriggers |-> TRUE]
   /\ advance = NoAdvance
   /\ session = [s \in Sessions |-> Session("idle", "none", 0, 0)]
   /\ reader = 0
@@ -56,7 +59,8 @@ Signalled == {s \in Sessions : session[s].isSignalled}
 Sharers ==
   IF OnPostgres THEN Entered
   ELSE {s \in Entered : session[s].step = "checked" /\ ~Is("checkWithoutLock")}
-IsExcluding == advance.step \in {"changed", "lookedAgain"} /\ ~Is("triggerDoesNotExclude")
+Excludes == fence.hasTriggers /\ ~Is("triggerDoesNotExclude")
+IsExcluding == advance.step \in {"changed", "lookedAgain"} /\ Excludes
 
 -------------------------------------------------------------------------------
 Become(s, next) == session' = [session EXCEPT ![s] = next]
@@ -82,7 +86,9 @@ Check(s) ==
   /\ LET me == session[s]
          seen == IF me.first > 0 THEN me.first ELSE fence.token
          probeFails == me.kind = "snapshot" /\ me.first # fence.token /\ ~Is("noProbe")
-     IN Become(s, IF seen = me.token /\ ~probeFails THEN [me EXCEPT !.step = "checked"] ELSE Over)
+     IN Become(s, IF seen = me.token /\ ~probeFails /\ (fence.hasTriggers \/ Is("triggersUnverified"))
+                  THEN [me EXCEPT !.step = "checked", !.seesNewTriggers = FALSE]
+                  ELSE Over)
   /\ UNCHANGED <<fence, advance, reader, faults>>
 
 HasCheckedSibling(s) ==
@@ -94,8 +100,14 @@ SkipEntry(s) ==
   /\ Become(s, [session[s] EXCEPT !.step = "checked"])
   /\ UNCHANGED <<fence, advance, reader, faults>>
 
-\* A released advance on MySQL ends no session, so it does not stop the later commits of a procedure.
-IsOutOfReach(s) == ~OnPostgres /\ fence.isReleased /\ session[s].step = "committed"
+\* A released advance on MySQL ends no session, so it does not stop the later commits of a procedure. As a
+\* mistake, a statement of this release raises the fence in the same way, and has no such excuse.
+IsOutOfReach(s) == ~OnPostgres /\ fence.isReleased /\ session[s].step = "committed" /\ ~Is("raiseDoesNotExclude")
+
+\* The call before a commit demands the triggers, and checks the token again if they have changed since the entry.
+PassesLastCall(s) ==
+  \/ ~session[s].seesNewTriggers \/ Is("triggersUnverified")
+  \/ fence.hasTriggers /\ (session[s].token = fence.token \/ Is("noCheckAfterNewTriggers"))
 
 FaultsOfCommit(s) ==
   IF session[s].token >= fence.token THEN {}
@@ -105,7 +117,7 @@ FaultsOfCommit(s) ==
 
 \* A procedure goes on after its commit, with no further check. Its entry belongs to the session.
 Commit(s) ==
-  /\ session[s].step \in {"checked", "committed"}
+  /\ session[s].step \in {"checked", "committed"} /\ PassesLastCall(s)
   /\ faults' = faults \union FaultsOfCommit(s)
   /\ Become(s, IF session[s].kind = "procedure"
                THEN [session[s] EXCEPT !.step = "committed", !.hasEntry = @ /\ ~Is("noSessionEntry")]
@@ -118,6 +130,13 @@ Leave(s) ==
   /\ Become(s, Over)
   /\ UNCHANGED <<fence, advance, reader, faults>>
 
+\* ALTER TABLE waits for a running advance. Nothing checks a running procedure, so that case is not in the model.
+SwitchTriggers ==
+  /\ Admin = "disablesTriggers" /\ advance = NoAdvance /\ Procedures = {}
+  /\ fence' = [fence EXCEPT !.hasTriggers = ~@]
+  /\ session' = [s \in Sessions |-> [session[s] EXCEPT !.seesNewTriggers = session[s].step = "checked"]]
+  /\ UNCHANGED <<advance, reader, faults>>
+
 Read == reader' = fence.token /\ UNCHANGED <<fence, advance, session, faults>>
 
 -------------------------------------------------------------------------------
@@ -125,7 +144,7 @@ Rises == advance.token > fence.token
 Reach(step) == advance' = [advance EXCEPT !.step = step]
 
 \* PostgreSQL's trigger serves clients of every version. On MySQL, only the advance of this version looks for sessions.
-EndsSessions == (OnPostgres \/ ~advance.isReleased) /\ (Rises \/ Is("anyAdvanceEnds"))
+EndsSessions == fence.hasTriggers /\ (OnPostgres \/ ~advance.isReleased) /\ (Rises \/ Is("anyAdvanceEnds"))
 
 \* An advance can be late or repeated, so it has any token.
 LockRow ==
@@ -136,7 +155,7 @@ LockRow ==
 
 \* Signals sessions to end. The wait for them is the time before this step.
 Signal(sessions) ==
-  LET ended == IF Is("nobodyIsEnded") THEN {} ELSE sessions
+  LET ended == IF Is("nobodyIsEnded") \/ (HasSwitch /\ ~Is("switchIgnored")) THEN {} ELSE sessions
       isJust == \A s \in ended : Rises /\ session[s].token < advance.token
   IN /\ session' = [s \in Sessions |-> [session[s] EXCEPT !.isSignalled = @ \/ s \in ended]]
      /\ faults' = IF isJust THEN faults ELSE faults \union {"innocent"}
@@ -154,7 +173,7 @@ LookWhileBlocked ==
 
 Change ==
   /\ Rises /\ advance.step = IF EndsSessions THEN "looked" ELSE "locked"
-  /\ Sharers = {} \/ Is("triggerDoesNotExclude")
+  /\ Sharers = {} \/ ~Excludes
   /\ Reach("changed")
   /\ UNCHANGED <<fence, session, reader, faults>>
 
@@ -166,10 +185,13 @@ LookAgain ==
   /\ Signal(Procedures) /\ Reach("lookedAgain")
   /\ UNCHANGED <<fence, reader>>
 
+\* Under the switch, the advance signals no procedure, and must wait for all of them.
+Awaited == IF HasSwitch /\ ~Is("switchSkipsTheWait") THEN Procedures ELSE Signalled \intersect Procedures
+
 CommitAdvance ==
   /\ advance.step = IF LooksAgain THEN "lookedAgain" ELSE "changed"
-  /\ LooksAgain /\ ~Is("noWaitForTheEnd") => Signalled \intersect Procedures = {}
-  /\ fence' = [token |-> advance.token, isReleased |-> advance.isReleased]
+  /\ LooksAgain /\ ~Is("noWaitForTheEnd") => Awaited = {}
+  /\ fence' = [fence EXCEPT !.token = advance.token, !.isReleased = advance.isReleased]
   /\ advance' = NoAdvance
   /\ UNCHANGED <<session, reader, faults>>
 
@@ -178,6 +200,7 @@ RollBackAdvance == advance # NoAdvance /\ advance' = NoAdvance /\ UNCHANGED <<fe
 
 Next ==
   \/ \E s \in Sessions : Begin(s) \/ Enter(s) \/ Check(s) \/ SkipEntry(s) \/ Commit(s) \/ Leave(s)
+  \/ SwitchTriggers
   \/ Read \/ LockRow \/ Look \/ LookWhileBlocked \/ Change \/ LookAgain \/ CommitAdvance \/ RollBackAdvance
 
 \* Only the server must go on: with an advance, and with the end of a signalled session. A timeout is no progress.
@@ -197,7 +220,10 @@ ReadsMissNoCommit == "missed" \notin faults
 \* Only a rising advance ends a session, and only one that has entered with a lower token (E13).
 OnlyStaleSessionsEnd == "innocent" \notin faults
 
-\* A paused holder does not block the next holder's advance (E13).
+\* The administrator's switch lets no advance end a session (E13).
+SwitchIsObeyed == HasSwitch => Signalled = {}
+
+\* Without the switch, a paused holder does not block the next holder's advance (E13).
 AdvanceEnds == (Rises /\ EndsSessions) ~> (advance = NoAdvance)
 
 \* The two rules on commits need no exception. MySQL breaks this rule as built.

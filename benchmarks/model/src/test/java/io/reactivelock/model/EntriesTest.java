@@ -17,7 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EntriesTest {
     private static final String AS_BUILT = "asBuilt";
     private static final String LIVENESS = "PROPERTY AdvanceEnds";
-    private static final String ALL = "INVARIANTS NoStaleCommit ReadsMissNoCommit OnlyStaleSessionsEnd\n" + LIVENESS;
+    private static final String SAFETY =
+            "INVARIANTS NoStaleCommit ReadsMissNoCommit OnlyStaleSessionsEnd SwitchIsObeyed";
+    private static final String ALL = SAFETY + "\n" + LIVENESS;
     private static final String NO_ERROR = "Model checking completed. No error has been found.";
 
     @ParameterizedTest
@@ -29,10 +31,35 @@ class EntriesTest {
         assertThat(report.left()).as("unvisited states").isZero();
     }
 
-    /** A model that takes no step would keep every rule. Only mistakes skip the entry. */
+    @ParameterizedTest(name = "{1} on {0}")
+    @Tag("nightly")
+    @CsvSource({"postgresql, forbidsEnding", "mysql, forbidsEnding", "postgresql, disablesTriggers"})
+    void theDataStaysSafeWhateverTheAdministratorDoes(String database, String admin) throws Exception {
+        Tlc.Report report = checkWith(admin, database, AS_BUILT, "safety", SAFETY);
+
+        assertThat(report.output()).contains(NO_ERROR);
+        assertThat(report.left()).as("unvisited states").isZero();
+    }
+
+    @ParameterizedTest(name = "{2} breaks {3} on {0}")
+    @Tag("nightly")
+    @CsvSource({
+        "postgresql, forbidsEnding, switchIgnored, SwitchIsObeyed",
+        "mysql, forbidsEnding, switchSkipsTheWait, NoStaleCommit",
+        "postgresql, disablesTriggers, triggersUnverified, NoStaleCommit",
+        "postgresql, disablesTriggers, noCheckAfterNewTriggers, NoStaleCommit"
+    })
+    void aMistakeShowsWhenTheAdministratorActs(String database, String admin, String mistake, String rule)
+            throws Exception {
+        Tlc.Report report = checkWith(admin, database, mistake, rule, "INVARIANT " + rule);
+
+        assertThat(report.broken()).as(report.output()).contains(rule);
+    }
+
+    /** A model that takes no step would keep every rule. Only mistakes skip the entry, and no trigger changes here. */
     @ParameterizedTest
     @Tag("nightly")
-    @CsvSource({"postgresql, LookAgain SkipEntry", "mysql, SkipEntry"})
+    @CsvSource({"postgresql, LookAgain SkipEntry SwitchTriggers", "mysql, SkipEntry SwitchTriggers"})
     void everyStepIsTaken(String database, String idleActions) throws Exception {
         Tlc.Report report = check(database, AS_BUILT, "coverage", "", "-coverage", "1");
 
@@ -54,6 +81,7 @@ class EntriesTest {
         "mysql, checkWithoutLock, NoStaleCommit",
         "mysql, noSecondLook, ReadsMissNoCommit",
         "mysql, noWaitForTheEnd, ReadsMissNoCommit",
+        "mysql, raiseDoesNotExclude, NoStaleCommit",
         "mysql, siblingsLock, NoStaleCommit",
         "mysql, anyAdvanceEnds, OnlyStaleSessionsEnd"
     })
@@ -82,15 +110,22 @@ class EntriesTest {
 
     private static Tlc.Report check(String database, String variant, String subject, String rules, String... options)
             throws IOException, InterruptedException {
+        return checkWith("nothing", database, variant, subject, rules, options);
+    }
+
+    private static Tlc.Report checkWith(
+            String admin, String database, String variant, String subject, String rules, String... options)
+            throws IOException, InterruptedException {
         int tokens = Tlc.LONG ? 3 : 2;
         String constants = """
                 CONSTANTS
                   Sessions = {s1, s2}
                   MaxToken = %d
                   Database = "%s"
+                  Admin = "%s"
                   Variant = "%s"
-                """.formatted(tokens, database, variant);
-        String name = String.join("-", "entries", database, variant, subject);
+                """.formatted(tokens, database, admin, variant);
+        String name = String.join("-", "entries", database, admin, variant, subject);
         Tlc.Report report = Tlc.check(name, "Entries", constants + rules + "\n", options);
         System.out.printf("%s, %d tokens: %s%n", name, tokens, report);
         return report;

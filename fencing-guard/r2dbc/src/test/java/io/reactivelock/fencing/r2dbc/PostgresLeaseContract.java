@@ -113,7 +113,8 @@ public abstract class PostgresLeaseContract {
                     session.ask(SELL);
                     session.commit();
                 }))
-                .satisfies(error -> assertThat(causeOf(error, StaleTokenException.class).resource())
+                .satisfies(error -> assertThat(
+                                causeOf(error, StaleTokenException.class).resource())
                         .isEqualTo("a"));
 
         assertThat(database.number(UNITS)).isEqualTo(99);
@@ -166,7 +167,8 @@ public abstract class PostgresLeaseContract {
                     database.execute(OVERTAKE);
                     session.ask(SELL);
                 }))
-                .satisfies(error -> assertThat(causeOf(error, StaleTokenException.class).resource())
+                .satisfies(error -> assertThat(
+                                causeOf(error, StaleTokenException.class).resource())
                         .isEqualTo("a"));
 
         assertThat(database.number(UNITS)).isEqualTo(99);

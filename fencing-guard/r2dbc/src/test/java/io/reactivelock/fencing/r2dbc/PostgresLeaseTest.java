@@ -50,10 +50,11 @@ class PostgresLeaseTest extends PostgresLeaseContract {
 
         @Override
         public String ask(String sql) {
-            return Objects.requireNonNull(Flux.from(connection.createStatement(sql).execute())
-                    .concatMap(result -> result.map(row -> String.valueOf(row.get(0))))
-                    .last("")
-                    .block(PATIENCE));
+            return Objects.requireNonNull(
+                    Flux.from(connection.createStatement(sql).execute())
+                            .concatMap(result -> result.map(row -> String.valueOf(row.get(0))))
+                            .last("")
+                            .block(PATIENCE));
         }
     }
 }

@@ -92,7 +92,14 @@ class ReleasedSchemaTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"CURRENT", "CURRENT FIRST", "CURRENT SECOND", "CURRENT THIRD", "FOURTH CURRENT", "FIFTH CURRENT", "CURRENT SIXTH"
+            strings = {
+                "CURRENT",
+                "CURRENT FIRST",
+                "CURRENT SECOND",
+                "CURRENT THIRD",
+                "FOURTH CURRENT",
+                "FIFTH CURRENT",
+                "CURRENT SIXTH"
             })
     void releasedInstancesWorkAfterTheUpgrade(String starts) {
         createWithEnforcedTable(GuardVersion.FIRST);

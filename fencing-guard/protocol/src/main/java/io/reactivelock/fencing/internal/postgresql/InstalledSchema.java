@@ -153,13 +153,16 @@ final class InstalledSchema {
 
     /** Fails unless each trigger of the fences runs. */
     Mono<Void> requireTriggers(Link<?> link, String what) {
-        return link.send(IDLE_TRIGGERS).map(Reply::texts).flatMap(idle -> idle.isEmpty()
-                ? Mono.empty()
-                : Mono.error(new FencingGuardException(
-                        Kind.PERMANENT,
-                        what + ": run createSchema() or its SQL script for PostgreSQL: these triggers are disabled or"
-                                + " missing: " + String.join(", ", idle),
-                        null)));
+        return link.send(IDLE_TRIGGERS)
+                .map(Reply::texts)
+                .flatMap(idle -> idle.isEmpty()
+                        ? Mono.empty()
+                        : Mono.error(new FencingGuardException(
+                                Kind.PERMANENT,
+                                what
+                                        + ": run createSchema() or its SQL script for PostgreSQL: these triggers are disabled or"
+                                        + " missing: " + String.join(", ", idle),
+                                null)));
     }
 
     /** Warns about each gap that only some programs would meet, such as a missing right. */

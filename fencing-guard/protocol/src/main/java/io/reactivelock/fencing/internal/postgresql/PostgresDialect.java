@@ -47,9 +47,10 @@ public final class PostgresDialect implements Dialect {
             Pattern.compile("ended session (\\d+), whose transaction outlasted its lease of \"(.*)\"", Pattern.DOTALL);
 
     /** The server ends a process and not a transaction, and no query can close the time before that signal arrives. */
-    private static final String ENDED_BEHIND_POOLER = "The guard has ended a session behind a pooler. If its transaction"
-            + " finished at that moment, the pooler may have given the session to another client, whose statement has"
-            + " then failed. To rule that out, create fencing_guard_ends_no_session() in the database";
+    private static final String ENDED_BEHIND_POOLER =
+            "The guard has ended a session behind a pooler. If its transaction"
+                    + " finished at that moment, the pooler may have given the session to another client, whose statement has"
+                    + " then failed. To rule that out, create fencing_guard_ends_no_session() in the database";
 
     private final GuardObservation observation;
     private final SqlPool<?> pool;
@@ -59,8 +60,8 @@ public final class PostgresDialect implements Dialect {
     private final InstalledSchema schema;
 
     /** The guard's statements with the name of each schema. Literals are added later, so all leases share an entry. */
-    private final TextCache<TextCache<String>> qualified = new TextCache<>(name ->
-            new TextCache<>(sql -> StatementText.qualified(sql, PostgresStatements.code(sql, false), name)));
+    private final TextCache<TextCache<String>> qualified = new TextCache<>(
+            name -> new TextCache<>(sql -> StatementText.qualified(sql, PostgresStatements.code(sql, false), name)));
 
     public PostgresDialect(SqlPool<?> pool, FencingGuardOptions options) {
         this.observation = GuardObservation.of(options);

@@ -206,8 +206,8 @@ final class PostgresEntries implements Entries {
         if (again == null || notes.isExposed() || dialect.calls().hasPooler()) {
             return Mono.empty();
         }
-        return step.apply(
-                Mono.defer(() -> enterSession(new PostgresScript().add("ROLLBACK"))).then(again));
+        return step.apply(Mono.defer(() -> enterSession(new PostgresScript().add("ROLLBACK")))
+                .then(again));
     }
 
     /**

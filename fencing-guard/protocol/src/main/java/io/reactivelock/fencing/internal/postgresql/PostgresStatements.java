@@ -88,15 +88,8 @@ final class PostgresStatements {
             }
             // PREPARE TRANSACTION takes the transaction from its session, so it is the last chance for a check.
             case "prepare" -> isOfTransaction ? StatementKind.COMMIT : StatementKind.READ;
-            case "reset",
-                    "show",
-                    "listen",
-                    "unlisten",
-                    "release",
-                    "deallocate",
-                    "discard",
-                    "close",
-                    "checkpoint" -> StatementKind.SETTING;
+            case "reset", "show", "listen", "unlisten", "release", "deallocate", "discard", "close", "checkpoint" ->
+                StatementKind.SETTING;
             case "lock" -> StatementKind.TABLE_LOCK;
             case "savepoint", "fetch", "move" -> StatementKind.READ;
             case "select", "with", "values", "table", "declare" -> StatementText.ofQuery(statement);
