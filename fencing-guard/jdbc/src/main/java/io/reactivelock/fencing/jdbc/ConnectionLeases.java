@@ -12,7 +12,7 @@ final class ConnectionLeases {
 
     private final Object fence;
 
-    private List<BoundLease> last;
+    private volatile List<BoundLease> last;
     private Thread lastHolder = Thread.currentThread();
     private volatile boolean isDismissed;
 
@@ -38,6 +38,11 @@ final class ConnectionLeases {
             lastHolder = Thread.currentThread();
         }
         return own.isEmpty() && !isDismissed && Thread.currentThread() != lastHolder ? last : own;
+    }
+
+    /** Tells whether no holder has used the connection, and the current thread is none. It needs no turn. */
+    boolean haveNeverExisted() {
+        return last.isEmpty() && ofThread().isEmpty();
     }
 
     /** A request that goes on after its lock, on another thread, may still load its entities. */

@@ -75,7 +75,7 @@ final class WorkConnection extends ConnectionHandle {
         return switch (method) {
             case "close" -> null;
             case "getAutoCommit" -> false;
-            case "setReadOnly" -> pass(call);
+            case "setReadOnly", "isReadOnly" -> pass(call);
             default -> {
                 if (Boolean.FALSE.equals(argument)) { // auto-commit is off already
                     yield null;

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param worksAfterEnd whether a statement that may write follows any of its commits or rollbacks
  * @param undoesLooseWork whether it rolls back a write that no {@code BEGIN} of its own has preceded
  * @param asksForCounts whether it asks the server for the row counts of the statement before it
+ * @param isSeveral whether it is a batch, or a text with more than one statement
  */
 public record UserStatement(
         StatementKind weight,
@@ -23,11 +24,12 @@ public record UserStatement(
         boolean hasOpenWork,
         boolean worksAfterEnd,
         boolean undoesLooseWork,
-        boolean asksForCounts) {
+        boolean asksForCounts,
+        boolean isSeveral) {
 
     /** An empty batch, or a request that has no effect on a transaction, such as a new timeout. */
     public static final UserStatement NONE =
-            new UserStatement(StatementKind.SETTING, Set.of(), null, false, false, false, false);
+            new UserStatement(StatementKind.SETTING, Set.of(), null, false, false, false, false, false);
 
     /** The start of a batch. */
     public static final UserStatement BATCH = NONE.then(StatementKind.SERIES);
@@ -51,7 +53,8 @@ public record UserStatement(
                 isWork || (hasOpenWork && !isEnd),
                 worksAfterEnd || (isWork && ends()),
                 undoesLooseWork || (next == StatementKind.ROLLBACK && hasOpenWork && boundary != StatementKind.BEGIN),
-                asksForCounts);
+                asksForCounts,
+                !kinds.isEmpty());
     }
 
     /** Returns the effects of these statements and several more. */
@@ -64,7 +67,7 @@ public record UserStatement(
     }
 
     public UserStatement askingForCounts() {
-        return new UserStatement(weight, kinds, boundary, hasOpenWork, worksAfterEnd, undoesLooseWork, true);
+        return new UserStatement(weight, kinds, boundary, hasOpenWork, worksAfterEnd, undoesLooseWork, true, isSeveral);
     }
 
     public boolean has(StatementKind kind) {
