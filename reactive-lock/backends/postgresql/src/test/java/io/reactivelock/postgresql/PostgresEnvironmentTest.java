@@ -264,7 +264,8 @@ class PostgresEnvironmentTest {
     @DisplayName("G10: a connection that only listens is replaced after its session became read-only")
     void replacesAListeningConnectionThatBecameReadOnly() {
         PostgresConnections connections = new PostgresConnections(fixture.pool, fixture.factory(), PATIENCE);
-        PostgresSignals signals = new PostgresSignals(connections, fixture.schema, true, PATIENCE, Duration.ofMillis(10));
+        PostgresSignals signals =
+                new PostgresSignals(connections, fixture.schema, true, PATIENCE, Duration.ofMillis(10));
         get(connections.onDedicated(
                 new SqlCall<>("", "SET default_transaction_read_only = on", List.of(), row -> true)));
 
