@@ -14,6 +14,7 @@ class FencingGuardOptionsTest {
         FencingGuardObserver observer = new FencingGuardObserver() {};
 
         FencingGuardOptions options = defaults.observer(observer)
+                .silenceLimit(Duration.ofSeconds(1))
                 .grants(1)
                 .lockTimeout(Duration.ofMillis(1))
                 .idleInTransactionTimeout(Duration.ofDays(1))
@@ -21,6 +22,7 @@ class FencingGuardOptionsTest {
 
         assertThat(options.observer()).isSameAs(observer);
         assertThat(options.grants()).isOne();
+        assertThat(options.silenceLimit()).hasSeconds(1);
         assertThat(options.lockTimeout()).hasMillis(1);
         assertThat(options.idleInTransactionTimeout()).hasDays(1);
         assertThat(options.replyTimeout()).hasMillis(2);
@@ -32,6 +34,17 @@ class FencingGuardOptionsTest {
         assertThatIllegalArgumentException().isThrownBy(() -> defaults.lockTimeout(Duration.ofNanos(999_999)));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> defaults.replyTimeout(Duration.ofDays(1).plusNanos(1)));
+    }
+
+    @Test
+    void silenceLimitIsZeroOrAtLeastASecond() {
+        assertThat(defaults.silenceLimit()).hasMinutes(5);
+        assertThat(defaults.silenceLimit(Duration.ZERO).silenceLimit()).isZero();
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> defaults.silenceLimit(Duration.ofMillis(999)))
+                .withMessage("silence limit must be from 1s to 1 day, or zero for no limit, but was 999ms");
+        assertThatIllegalArgumentException().isThrownBy(() -> defaults.silenceLimit(Duration.ofSeconds(-1)));
+        assertThatIllegalArgumentException().isThrownBy(() -> defaults.silenceLimit(Duration.ofHours(25)));
     }
 
     @Test

@@ -739,6 +739,8 @@ abstract class DataSourceContract {
     @Tag("nightly")
     void endsATransactionWhoseConnectionFallsSilent() { // G13
         TcpProxy proxy = useProxy();
+        fenced = JdbcFencingGuard.create(pool, PATIENT.silenceLimit(Duration.ofSeconds(5)))
+                .dataSource();
 
         assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
                     try (Connection connection = fenced.getConnection()) {
@@ -755,7 +757,7 @@ abstract class DataSourceContract {
         assertThat(amount()).isOne();
     }
 
-    /** The lease lasts an hour, so only its loss can end the wait for the unreachable server. */
+    /** The silence limit is longer than the patience of this test, so only the loss can end the wait. */
     @Test
     @Tag("nightly")
     void freesAThreadWhoseLeaseIsLostOnASilentNetwork() { // W2, G13

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.Unpooled;
 import io.r2dbc.postgresql.api.PostgresqlConnection;
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Result;
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardOptions;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -23,22 +25,31 @@ import reactor.core.publisher.Mono;
 @Tag("nightly")
 class SlowApplicationTest {
 
-    private static final Duration PAUSE = Duration.ofSeconds(SilenceContract.SLOW_SECONDS);
+    private static final Duration PAUSE =
+            SilenceContract.SHORT_LIMIT.silenceLimit().plusSeconds(4);
 
     /** The rows do not fit into the buffers of the driver and the operating system. */
     private static final String MANY = "SELECT repeat('x', 10000) FROM generate_series(1, 3000)";
 
     private final Database database = Database.shared();
-    private final R2dbcFencingGuard guard = R2dbcFencingGuard.create(
-            database.sessions(database.host(), database.port(), Map.of()), GuardContract.PATIENT);
+    private final ConnectionFactory sessions = database.sessions(database.host(), database.port(), Map.of());
 
     @Test
-    void keepsItsConnection() { // G13
-        List<Function<Connection, Flux<?>>> works = List.of(
+    void aReaderThatWantsNoRowsKeepsItsConnectionBeyondTheLimit() { // G13
+        Mono<Long> rows = write(
+                SilenceContract.SHORT_LIMIT,
                 connection -> results(connection)
                         .concatMap(result -> result.map(row -> 1))
                         .index()
-                        .concatMap(row -> row.getT1() == 0 ? Mono.delay(PAUSE) : Mono.just(1), 1),
+                        .concatMap(row -> row.getT1() == 0 ? Mono.delay(PAUSE) : Mono.just(1), 1)
+                        .count());
+
+        assertThat(rows.block(PATIENCE)).isEqualTo(3000);
+    }
+
+    @Test
+    void otherSlowWorkKeepsItsConnectionWithinTheLimit() { // G13
+        List<Function<Connection, Flux<?>>> works = List.of(
                 connection -> results(connection).delayElements(PAUSE).concatMap(result -> result.map(row -> 1)),
                 connection -> Flux.from(connection.createStatement("SELECT 1").execute())
                         .concatMap(result -> result.filter(Result.RowSegment.class::isInstance)
@@ -49,18 +60,19 @@ class SlowApplicationTest {
                         .build()));
 
         List<Long> counts = Flux.fromIterable(works)
-                .flatMapSequential(work -> write(work.andThen(Flux::count)))
+                .flatMapSequential(work -> write(GuardContract.PATIENT, work.andThen(Flux::count)))
                 .collectList()
                 .block(PATIENCE);
 
-        assertThat(counts).containsExactly(3000L, 3000L, 1L, 1L);
+        assertThat(counts).containsExactly(3000L, 1L, 1L);
     }
 
     private static Flux<? extends Result> results(Connection connection) {
         return Flux.from(connection.createStatement(MANY).execute());
     }
 
-    private Mono<Long> write(Function<Connection, ? extends Publisher<Long>> work) {
+    private Mono<Long> write(FencingGuardOptions options, Function<Connection, ? extends Publisher<Long>> work) {
+        R2dbcFencingGuard guard = R2dbcFencingGuard.create(sessions, options);
         String resource = Database.resource();
         FencingToken token = Database.token(1);
         return guard.advance(resource, token).then(guard.write(resource, token, work));

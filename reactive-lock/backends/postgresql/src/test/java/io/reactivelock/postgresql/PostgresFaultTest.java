@@ -90,6 +90,27 @@ class PostgresFaultTest implements NetworkFaultContract {
     }
 
     @Test
+    @DisplayName("G14: a server that pauses costs only the connection whose call has timed out")
+    void aPauseSparesTheIdleConnections() {
+        Flux.range(0, 4)
+                .concatMap(each -> pool.create())
+                .collectList()
+                .flatMapMany(Flux::fromIterable)
+                .concatMap(lent -> lent.close())
+                .blockLast(PATIENCE);
+        proxy.holdReplies();
+
+        StepVerifier.create(backend.replyTimeout(Duration.ofSeconds(1)).tryAcquire(command("a", holder())))
+                .expectError(LockBackendException.class)
+                .verify(PATIENCE);
+
+        await(
+                "the silent connection is back in the pool",
+                () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
+        assertThat(pool.getMetrics().orElseThrow().idleSize()).isGreaterThanOrEqualTo(3);
+    }
+
+    @Test
     @DisplayName("A1: a grant with a lost reply has an unknown outcome, and expires after its lease time")
     void lostGrantExpires() {
         PostgresLockBackend impatient = backend.replyTimeout(Duration.ofMillis(500));

@@ -92,6 +92,7 @@ class LockPropertiesTest {
                         "reactive-lock.fencing.lock-timeout=40s",
                         "reactive-lock.fencing.reply-timeout=50s",
                         "reactive-lock.fencing.idle-in-transaction-timeout=9s",
+                        "reactive-lock.fencing.silence-limit=0",
                         "reactive-lock.fencing.grants=2")
                 .run(context -> assertThat(context.getBean(FencingGuardOptions.class))
                         .usingRecursiveComparison()
@@ -99,6 +100,7 @@ class LockPropertiesTest {
                                 .replyTimeout(Duration.ofSeconds(50))
                                 .lockTimeout(Duration.ofSeconds(40))
                                 .idleInTransactionTimeout(Duration.ofSeconds(9))
+                                .silenceLimit(Duration.ZERO)
                                 .grants(2)));
         GUARD.withPropertyValues("reactive-lock.fencing.lock-timeout=1s", "reactive-lock.fencing.reply-timeout=2s")
                 .run(context -> assertThat(
@@ -208,6 +210,7 @@ class LockPropertiesTest {
         fencing.lock-timeout=1m               | fencing.lock-timeout              | PT1M     | longer than the lock timeout (1m), but was 30s
         fencing.reply-timeout=4s              | fencing.reply-timeout             | PT4S     | longer than the lock timeout (5s), but was 4s
         fencing.idle-in-transaction-timeout=0 | fencing.idle-in-transaction-timeout | PT0S   | Idle-in-transaction timeout must be from
+        fencing.silence-limit=300             | fencing.silence-limit             | PT0.3S   | or zero for no limit, but was 300ms
         fencing.grants=0                      | fencing.grants                    | 0        | 1 or more, but was 0
         """)
     void rejectARedisOrGuardValueOutOfRange(String given, String name, String value, String rule) {
