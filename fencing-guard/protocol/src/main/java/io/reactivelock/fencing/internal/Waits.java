@@ -4,11 +4,13 @@ import io.reactivelock.sql.internal.Wire;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * The calls that wait on one connection, or for one. The watch looks at them only while there are some.
@@ -32,6 +34,8 @@ public final class Waits {
 
     /** Counts ended calls, so that the watch does not take a series of short calls for one long wait. */
     private long moves;
+
+    private long lastEndNanos;
 
     /**
      * @param giveUp ends a wait for a connection, which has no line to cut
@@ -79,6 +83,7 @@ public final class Waits {
 
     public synchronized void end(Wait wait) {
         moves++;
+        lastEndNanos = now();
         if (open.remove(wait) && open.isEmpty()) {
             onIdle.accept(this);
         }
@@ -92,6 +97,15 @@ public final class Waits {
                 new CountedRequest<T>(actual).start(request, Waits.this);
             }
         };
+    }
+
+    /** Tells whether a call has ended within the last milliseconds. */
+    synchronized boolean hasMovedWithin(long millis) {
+        return moves > 0 && now() - lastEndNanos < TimeUnit.MILLISECONDS.toNanos(millis);
+    }
+
+    private static long now() {
+        return Schedulers.immediate().now(TimeUnit.NANOSECONDS);
     }
 
     /** Sets the test for a lost lease, whose thread then waits only briefly for a server that does not answer. */
