@@ -27,6 +27,7 @@ import reactor.core.publisher.Mono;
 
 /** The guard on the default server with r2dbc-mariadb. */
 @Tag("full")
+@Tag("delayed")
 class MySqlGuardTest extends R2dbcOnMySql {
     @RegisterExtension
     static final MySqlExtension SERVER = new MySqlExtension();
