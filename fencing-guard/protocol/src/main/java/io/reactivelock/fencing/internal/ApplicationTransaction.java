@@ -70,7 +70,7 @@ public final class ApplicationTransaction<C> {
                 chain,
                 notes,
                 "transaction under lock '" + excerpt(chain.tokens().firstKey()) + "'",
-                chain.guard().runner().ofApplication(connection, notes, chain.context()));
+                chain.guard().runner().ofApplication(connection, notes));
     }
 
     private ApplicationTransaction(FencedLeases.Chain<C> chain, SessionNotes notes, String what, Link<C> link) {
@@ -408,7 +408,7 @@ public final class ApplicationTransaction<C> {
      * wait is limited, and without an answer the caller reports the lost connection.
      */
     private Mono<StaleTokenException> findSuccessor() {
-        if (link.waits().isUnreachable()) {
+        if (link.waits().isGivenUp()) {
             return Mono.empty();
         }
         return own(link.beside()
