@@ -94,7 +94,7 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
 
         assertThatThrownBy(() -> advanceAsAnotherUser(lease).block(PATIENCE))
                 .isInstanceOf(FencingGuardException.class)
-                .hasMessageContaining("CONNECTION_ADMIN");
+                .hasMessageContaining("fencing_guard_end_entry");
 
         assertThat(database.highest(resource)).isEqualTo(lease.token().value());
         overtake(lease);

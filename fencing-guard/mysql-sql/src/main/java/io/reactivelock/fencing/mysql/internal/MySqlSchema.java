@@ -34,6 +34,12 @@ public final class MySqlSchema {
     /** The start of the names of the optional procedures, which do the usual case with less work for the server. */
     public static final String SHORTCUT = "fencing_guard_quick_";
 
+    /** The empty procedure with which an administrator forbids the ending of sessions. */
+    public static final String SWITCH = "fencing_guard_ends_no_session";
+
+    /** The script's first procedure of the second generation. All later ones belong to that generation too. */
+    private static final String FIRST_OF_SECOND_GENERATION = "fencing_guard_end_session";
+
     private static final String SCRIPT = "/io/reactivelock/fencing/mysql/fencing_guard.sql";
     private static final String INDEX = "fencing_guard_lease";
 
@@ -43,6 +49,9 @@ public final class MySqlSchema {
             Pattern.MULTILINE | Pattern.DOTALL);
 
     private static final Map<String, String> OBJECTS = read();
+    private static final List<String> SECOND_GENERATION = OBJECTS.keySet().stream()
+            .dropWhile(name -> !name.equals(FIRST_OF_SECOND_GENERATION))
+            .toList();
     private static final MySqlSchema INSTANCE = new MySqlSchema();
 
     private MySqlSchema() {}
@@ -77,11 +86,20 @@ public final class MySqlSchema {
         }
     }
 
-    /** Returns the missing objects without those that only save time. */
+    /**
+     * Returns the missing objects without which the guard cannot work. The first generation of procedures can stand in
+     * for the second, unless the {@link #SWITCH} exists, which it ignores.
+     */
     public static List<String> required(Collection<String> existing) {
         return missing(existing).stream()
                 .filter(name -> !name.equals("fencing_guard_open") && !name.startsWith(SHORTCUT))
+                .filter(name -> !SECOND_GENERATION.contains(name) || existing.contains(SWITCH))
                 .toList();
+    }
+
+    /** Tells whether the reply of {@link #EXISTING} has each procedure of the second generation. */
+    public static boolean hasSecondGeneration(Collection<String> existing) {
+        return existing.containsAll(SECOND_GENERATION);
     }
 
     /** Tells whether the reply of {@link #EXISTING} has each {@linkplain #SHORTCUT shortcut}. */

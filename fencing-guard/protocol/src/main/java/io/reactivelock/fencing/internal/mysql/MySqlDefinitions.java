@@ -25,13 +25,17 @@ final class MySqlDefinitions {
     private final CallRunner<?> runner;
     private final MySqlErrors errors;
     private final MySqlDefiners definers;
+    private final MySqlRights rights;
     private final MySqlShortcuts shortcuts;
+    private final MySqlGenerations generations;
     private final MySqlSchema schema = MySqlSchema.load();
 
-    MySqlDefinitions(CallRunner<?> runner, MySqlErrors errors, MySqlShortcuts shortcuts) {
+    MySqlDefinitions(CallRunner<?> runner, MySqlErrors errors, MySqlShortcuts shortcuts, MySqlGenerations generations) {
         this.runner = runner;
         this.errors = errors;
         this.shortcuts = shortcuts;
+        this.generations = generations;
+        this.rights = new MySqlRights(errors);
         this.definers = new MySqlDefiners(errors);
     }
 
@@ -41,7 +45,8 @@ final class MySqlDefinitions {
                 what,
                 link -> objects(link, what)
                         .flatMap(existing -> create(link, existing))
-                        .then(verify(link, what)));
+                        .then(verify(link, what))
+.then());
     }
 
     /** A user who may not create procedures keeps the complete schema of an earlier release. */
@@ -57,7 +62,7 @@ final class MySqlDefinitions {
 
     Mono<Void> verifySchema() {
         String what = "verifySchema";
-        return runner.ask(what, link -> verify(link, what).then(definers.verify(link, what)));
+        return runner.ask(what, link -> verify(link, what).flatMap(existing -> rights.warn(link, existing)).then(definers.verify(link, what)));
     }
 
     /**
@@ -136,11 +141,12 @@ final class MySqlDefinitions {
                                 .then(statements.apply(link))));
     }
 
-    private Mono<Void> verify(Link<?> link, String what) {
+    /** Emits the existing objects if they suffice. */
+    private Mono<List<String>> verify(Link<?> link, String what) {
         return objects(link, what)
                 .doOnNext(existing -> schema.verify(what, existing))
                 .doOnNext(shortcuts::learnFrom)
-                .then();
+                .doOnNext(generations::learnFrom);
     }
 
     private Mono<List<String>> objects(Link<?> link, String what) {

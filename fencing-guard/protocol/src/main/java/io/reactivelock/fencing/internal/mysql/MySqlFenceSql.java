@@ -24,10 +24,6 @@ final class MySqlFenceSql {
     /** Commits the transaction of {@link #begin}, restores the session, and replies with {@link #COMMITTED}. */
     static final String COMMIT = "CALL fencing_guard_commit()";
 
-    /** Replies with rows of a name and a value, each for {@link #meansCluster}. */
-    static final String CLUSTER_SETTINGS =
-            "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('wsrep_provider', 'group_replication_group_name')";
-
     /** The reply of {@link #highestToken} on a replica. */
     static final String READ_ONLY = "read-only";
 
@@ -68,18 +64,15 @@ final class MySqlFenceSql {
         String name = MySqlArguments.resource(resource, token);
         return new FenceCall(
                 "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
-                "CALL fencing_guard_advance_2(UNHEX(?), ?, UNHEX(?), ?, ?)",
+                "CALL fencing_guard_advance_3(UNHEX(?), ?, UNHEX(?), ?, ?)",
                 0,
                 List.of(name, token.value(), holder(token), lockSeconds, graceMillis));
     }
 
-    /** Returns the shortcut for a call of {@link #advance}. */
-    static FenceCall quickAdvance(FenceCall advance) {
-        return new FenceCall(
-                advance.what(),
-                "CALL fencing_guard_quick_advance(UNHEX(?), ?, UNHEX(?), ?, ?)",
-                0,
-                advance.parameters());
+    /** Returns a call with the same parameters for a procedure of the first generation. */
+    static FenceCall ofFirstGeneration(FenceCall call, String procedure) {
+        String text = "CALL " + procedure + call.sql().substring(call.sql().indexOf('('));
+        return new FenceCall(call.what(), text, 0, call.parameters());
     }
 
     /**
@@ -90,7 +83,7 @@ final class MySqlFenceSql {
     FenceCall check(String resource, FencingToken token, Duration lease) {
         return new FenceCall(
                 what("check of", resource, token),
-                "CALL fencing_guard_check(UNHEX(?), ?, UNHEX(?), ?, ?)",
+                "CALL fencing_guard_check_2(UNHEX(?), ?, UNHEX(?), ?, ?)",
                 0,
                 List.of(MySqlArguments.hex(resource), token.value(), holder(token), lease.toMillis(), lockSeconds));
     }
@@ -108,7 +101,7 @@ final class MySqlFenceSql {
         String id = operation == null ? "" : MySqlArguments.hex(operation);
         return new FenceCall(
                 whatOfWrite(resource, token, operation),
-                "CALL fencing_guard_begin(UNHEX(?), ?, UNHEX(?), ?, ?, ?, UNHEX(?))",
+                "CALL fencing_guard_begin_2(UNHEX(?), ?, UNHEX(?), ?, ?, ?, UNHEX(?))",
                 0,
                 List.of(
                         MySqlArguments.hex(resource),
@@ -135,18 +128,13 @@ final class MySqlFenceSql {
                 List.of(token.value(), holder(token), MySqlArguments.hex(resource)));
     }
 
-    /** Tells whether a value of {@link #CLUSTER_SETTINGS} shows that other nodes may write too. */
-    static boolean meansCluster(@Nullable String value) {
-        return value != null && !value.isEmpty() && !value.equalsIgnoreCase("none");
-    }
-
     /** Returns the call that rejects all tokens up to a value. It replies with {@link #COMMITTED} if a fence exists. */
     FenceCall fenceOff(String resource, long upTo) {
         String name = MySqlArguments.name("resource", resource);
         MySqlArguments.requireToken("upTo", upTo);
         return new FenceCall(
                 "fenceOff of resource '" + excerpt(resource) + "' up to token " + upTo,
-                "CALL fencing_guard_fence_off_2(UNHEX(?), ?, ?, ?)",
+                "CALL fencing_guard_fence_off_3(UNHEX(?), ?, ?, ?)",
                 0,
                 List.of(name, upTo, lockSeconds, graceMillis));
     }
@@ -154,23 +142,49 @@ final class MySqlFenceSql {
     /**
      * Returns the call that lets an application's transaction enter. The script explains its steps.
      *
-     * @param due the resources whose fences it must advance first
+     * @param due the resources whose fences it must advance first, as the first generation does
      */
     String enter(SortedMap<String, FencingToken> tokens, Set<String> due, String steps) {
-        return "CALL fencing_guard_enter('" + leases(tokens, due) + "', '" + steps + "', " + lockSeconds + ", "
-                + graceMillis + ")";
+        return "CALL fencing_guard_enter('" + leases(tokens, due) + "'" + fromSteps(steps);
+    }
+
+    /** Returns the call that advances the fences that are due, and then does the same as {@link #enter}. */
+    String advanceAndEnter(SortedMap<String, FencingToken> tokens, Set<String> due, String steps) {
+        return "CALL fencing_guard_enter_2('" + leases(tokens, due) + "'" + fromSteps(steps);
+    }
+
+    /** Returns the shortcut for {@link #advanceAndEnter}, for one lease and steps that include "compare". */
+    String advanceOneAndEnter(SortedMap<String, FencingToken> one, String steps) {
+        return "CALL fencing_guard_enter_one(" + lease(one) + fromSteps(steps);
+    }
+
+    /** A session in auto-commit always resumes it, also after a transaction whose begin the guard has not seen. */
+    private String fromSteps(String steps) {
+        return ", IF(@@autocommit, 'resume," + steps + "', '" + steps + "'), " + lockSeconds + ", " + graceMillis + ")";
     }
 
     /** Returns the call that checks an application's transaction. The script explains its purposes. */
     String hold(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
-        return "CALL fencing_guard_hold('" + leases(tokens, Set.of()) + "', '" + purpose + "', " + lockSeconds + ", "
-                + isInCluster + ")";
+        return "CALL fencing_guard_hold" + ofHold(tokens, purpose, isInCluster);
+    }
+
+    /** Returns the call that checks before a statement that can commit. The script explains its purposes. */
+    String holdStatement(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
+        return "CALL fencing_guard_hold_2" + ofHold(tokens, purpose, isInCluster);
+    }
+
+    private String ofHold(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
+        return "('" + leases(tokens, Set.of()) + "', '" + purpose + "', " + lockSeconds + ", " + isInCluster + ")";
+    }
+
+    /** Returns the call that follows such a statement, and replies with the transaction that it has left. */
+    String afterStatement(SortedMap<String, FencingToken> tokens) {
+        return "CALL fencing_guard_after_statement('" + leases(tokens, Set.of()) + "')";
     }
 
     /** Returns the shortcut for {@link #enter}, for one lease and steps that include "compare". */
     String quickEnter(SortedMap<String, FencingToken> one, boolean isDue, String steps) {
-        return "CALL fencing_guard_quick_enter(" + lease(one) + ", " + isDue + ", '" + steps + "', " + lockSeconds
-                + ", " + graceMillis + ")";
+        return "CALL fencing_guard_quick_enter(" + lease(one) + ", " + isDue + fromSteps(steps);
     }
 
     /** Returns the shortcut for a {@link #hold} that commits, for one lease outside a cluster. */

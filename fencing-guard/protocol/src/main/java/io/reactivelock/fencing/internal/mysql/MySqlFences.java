@@ -54,6 +54,9 @@ final class MySqlFences implements Fences {
     private final GuardObservation observation;
     private final MySqlReleasedTriggers releasedTriggers;
     private final MySqlShortcuts shortcuts;
+    private final MySqlGenerations generations;
+    private final MySqlSettings settings;
+    private final MySqlWarnings warnings = new MySqlWarnings();
 
     MySqlFences(CallRunner<?> runner, MySqlDialect dialect, Leases leases) {
         this.runner = runner;
@@ -64,8 +67,10 @@ final class MySqlFences implements Fences {
         this.observation = GuardObservation.of(runner.options());
         this.fence = new MySqlFenceSql(runner.options());
         this.shortcuts = new MySqlShortcuts(errors);
-        this.definitions = new MySqlDefinitions(runner, errors, shortcuts);
-        this.updates = new MySqlUpdates(runner, errors);
+        this.generations = new MySqlGenerations(errors);
+        this.settings = new MySqlSettings(errors);
+        this.definitions = new MySqlDefinitions(runner, errors, shortcuts, generations);
+        this.updates = new MySqlUpdates(runner, errors, settings);
     }
 
     @Override
@@ -124,11 +129,20 @@ final class MySqlFences implements Fences {
 
     /** The procedure commits, so a lost reply leaves the outcome unknown. The same holder may repeat it. (E3) */
     private Mono<Void> advance(Link<?> link, String resource, FencingToken token, FenceCall call) {
-        return shortcuts
-                .send(() -> link.row(MySqlFenceSql.quickAdvance(call)), () -> link.row(call))
+        return link.withRow(send(link, call, "fencing_guard_advance_2"))
                 .doOnNext(this::reportEnded)
                 .onErrorMap(e -> errors.own(call.what(), Stage.COMMIT, errors.ofFence(call.what(), resource, token, e)))
                 .then();
+    }
+
+    /** Sends a call, or else the procedure of the first generation that has the same parameters. */
+    private Mono<Reply> send(Link<?> link, FenceCall call, String released) {
+        return generations.send(
+                link, () -> link.send(call), () -> link.send(MySqlFenceSql.ofFirstGeneration(call, released)));
+    }
+
+    private Mono<Reply> sendCheck(Link<?> link, String resource, FencingToken token, ContextView context) {
+        return send(link, fence.check(resource, token, lease(context, token)), "fencing_guard_check");
     }
 
     @Override
@@ -143,8 +157,8 @@ final class MySqlFences implements Fences {
                 call.what(),
                 runner.procedures(
                         call.what(),
-                        link -> link.row(call)
-                                .doOnNext(this::reportEnded)
+                        link -> link.withRow(send(link, call, "fencing_guard_fence_off_2"))
+.doOnNext(this::reportEnded)
                                 .map(reply -> reply.text().equals(MySqlFenceSql.COMMITTED))
                                 .onErrorMap(e -> errors.ofFence(call.what(), e))));
     }
@@ -167,7 +181,7 @@ final class MySqlFences implements Fences {
     @Override
     public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
         String what = MySqlFenceSql.what("check of", resource, token);
-        return Mono.deferContextual(context -> callers.send(fence.check(resource, token, lease(context, token))))
+        return Mono.deferContextual(context -> sendCheck(callers, resource, token, context))
                 .onErrorMap(e -> errors.ofCaller(what, errors.ofFence(what, resource, token, e)))
                 .then();
     }
@@ -189,11 +203,14 @@ final class MySqlFences implements Fences {
         String what = MySqlFenceSql.whatOfWrite(resource, token, operation);
         return new GuardTransaction.Form(
                 what,
-                transaction -> transaction
-                        .link()
-                        .row(fence.begin(resource, token, operation, lease(transaction.context(), token)))
-                        .onErrorMap(e -> errors.ofFence(what, resource, token, e))
-                        .map(reply -> MySqlDialect.begun(transaction, reply)),
+                transaction -> {
+                    Link<?> link = transaction.link();
+                    FenceCall begin = fence.begin(resource, token, operation, lease(transaction.context(), token));
+                    return link.withRow(send(link, begin, "fencing_guard_begin"))
+                            .doOnNext(this::reportEnded)
+                            .onErrorMap(e -> errors.ofFence(what, resource, token, e))
+                            .map(reply -> MySqlDialect.begun(transaction, reply));
+                },
                 transaction -> dialect.commit(transaction.link(), what));
     }
 
@@ -211,7 +228,7 @@ final class MySqlFences implements Fences {
                     Entries entry = entries.apply(link);
                     transaction.cleanUpWith(Mono.defer(() -> entry.rollBack(Mono.empty())));
                     return entry.open(new TreeMap<>())
-                            .then(link.send(fence.check(resource, token, lease(transaction.context(), token))))
+                            .then(sendCheck(link, resource, token, transaction.context()))
                             .then(transaction.compare(others, entry::highestToken));
                 })
                 .beforeCommit(transaction -> transaction
@@ -239,23 +256,31 @@ final class MySqlFences implements Fences {
         return shortcuts;
     }
 
+    MySqlGenerations generations() {
+        return generations;
+    }
+
+    MySqlSettings settings() {
+        return settings;
+    }
+
+    MySqlWarnings warnings() {
+        return warnings;
+    }
+
     MySqlReleasedTriggers releasedTriggers() {
         return releasedTriggers;
     }
 
-    /** Reports the sessions that a procedure lists in its second column, each as "resource:session". */
+    /** Reports the sessions that a procedure lists in its second column, if it has one, as "resource:session". */
     void reportEnded(Reply reply) {
         for (List<@Nullable Object> row : reply.rows()) {
-            Matcher ended = ENDED.matcher(String.valueOf(row.get(1)));
+            Matcher ended = ENDED.matcher(row.size() > 1 ? String.valueOf(row.get(1)) : "");
             while (ended.find()) {
                 String resource = new String(HexFormat.of().parseHex(ended.group(1)), UTF_8);
                 observation.sessionEnded(resource, Long.parseLong(ended.group(2)));
             }
         }
-    }
-
-    Mono<Boolean> isInCluster(Link<?> link, String what) {
-        return updates.isInCluster(link, what);
     }
 
     @Override

@@ -11,10 +11,6 @@ import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.shared.internal.TextCache;
 import java.io.EOFException;
-import java.util.Collections;
-import java.util.Map;
-import java.util.Objects;
-import java.util.WeakHashMap;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
@@ -23,13 +19,12 @@ final class MySqlUpdates {
     private final CallRunner<?> runner;
     private final MySqlErrors errors;
     private final TextCache<MySqlWrite> writes = new TextCache<>(MySqlWrite::parse);
+    private final MySqlSettings settings;
 
-    /** Kept for each connection, because a new one can lead to another server. */
-    private final Map<Object, Boolean> inCluster = Collections.synchronizedMap(new WeakHashMap<>());
-
-    MySqlUpdates(CallRunner<?> runner, MySqlErrors errors) {
+    MySqlUpdates(CallRunner<?> runner, MySqlErrors errors, MySqlSettings settings) {
         this.runner = runner;
         this.errors = errors;
+        this.settings = settings;
     }
 
     /** Fails without a count, because an empty reply confirms nothing. */
@@ -104,18 +99,6 @@ final class MySqlUpdates {
      * "no row", which makes the caller use a guarded transaction. (E16)
      */
     private Mono<Long> unlessInCluster(Link<?> link, String what, Sql statement) {
-        return isInCluster(link, what).flatMap(cluster -> cluster ? Mono.just(0L) : count(link, statement));
-    }
-
-    Mono<Boolean> isInCluster(Link<?> link, String what) {
-        Object session = link.session().identity();
-        Boolean known = inCluster.get(session);
-        return known != null
-                ? Mono.just(known)
-                : link.send(MySqlFenceSql.CLUSTER_SETTINGS)
-                        .onErrorMap(e -> errors.own(what, Stage.OPEN, e))
-                        .map(settings -> settings.rows().stream()
-                                .anyMatch(row -> MySqlFenceSql.meansCluster(Objects.toString(row.get(1), ""))))
-                        .doOnNext(found -> inCluster.put(session, found));
+        return settings.of(link, what).flatMap(known -> known.isInCluster() ? Mono.just(0L) : count(link, statement));
     }
 }
