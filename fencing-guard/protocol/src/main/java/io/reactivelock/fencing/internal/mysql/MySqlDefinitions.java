@@ -46,7 +46,7 @@ final class MySqlDefinitions {
                 link -> objects(link, what)
                         .flatMap(existing -> create(link, existing))
                         .then(verify(link, what))
-.then());
+                        .then());
     }
 
     /** A user who may not create procedures keeps the complete schema of an earlier release. */
@@ -62,7 +62,11 @@ final class MySqlDefinitions {
 
     Mono<Void> verifySchema() {
         String what = "verifySchema";
-        return runner.ask(what, link -> verify(link, what).flatMap(existing -> rights.warn(link, existing)).then(definers.verify(link, what)));
+        return runner.ask(
+                what,
+                link -> verify(link, what)
+                        .flatMap(existing -> rights.warn(link, existing))
+                        .then(definers.verify(link, what)));
     }
 
     /**

@@ -53,8 +53,8 @@ final class MySqlEntryCalls {
     Mono<Void> enter(Set<String> due, String steps) {
         MySqlFenceSql sql = fences.sql();
         boolean isUsual = tokens.size() == 1 && steps.contains("compare");
-        Supplier<Mono<Reply>> ofAllReleases = () ->
-                either(isUsual, () -> sql.quickEnter(tokens, !due.isEmpty(), steps), () -> sql.enter(tokens, due, steps));
+        Supplier<Mono<Reply>> ofAllReleases = () -> either(
+                isUsual, () -> sql.quickEnter(tokens, !due.isEmpty(), steps), () -> sql.enter(tokens, due, steps));
         Mono<Reply> call = due.isEmpty()
                 ? ofAllReleases.get()
                 : fences.generations()
@@ -76,8 +76,8 @@ final class MySqlEntryCalls {
 
     /** Checks the leases for one of the purposes that the script explains. */
     Mono<Reply> hold(String purpose) {
-        return settings().flatMap(settings -> link.sendPatiently(
-                fences.sql().hold(tokens, purpose, settings.isInCluster())));
+        return settings()
+                .flatMap(settings -> link.sendPatiently(fences.sql().hold(tokens, purpose, settings.isInCluster())));
     }
 
     /**

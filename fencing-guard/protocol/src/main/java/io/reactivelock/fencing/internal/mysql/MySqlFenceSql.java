@@ -24,6 +24,12 @@ final class MySqlFenceSql {
     /** Commits the transaction of {@link #begin}, restores the session, and replies with {@link #COMMITTED}. */
     static final String COMMIT = "CALL fencing_guard_commit()";
 
+    /**
+     * Precedes a call that changes a fence, and that limits its own waits. MariaDB's limit for a statement covers a whole
+     * procedure, so a short one would stop each advance before it gets past a paused holder.
+     */
+    static final String UNLIMITED = "/*M! SET STATEMENT max_statement_time = 0 FOR */ ";
+
     /** The reply of {@link #highestToken} on a replica. */
     static final String READ_ONLY = "read-only";
 
@@ -64,7 +70,7 @@ final class MySqlFenceSql {
         String name = MySqlArguments.resource(resource, token);
         return new FenceCall(
                 "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
-                "CALL fencing_guard_advance_3(UNHEX(?), ?, UNHEX(?), ?, ?)",
+                UNLIMITED + "CALL fencing_guard_advance_3(UNHEX(?), ?, UNHEX(?), ?, ?)",
                 0,
                 List.of(name, token.value(), holder(token), lockSeconds, graceMillis));
     }
@@ -134,7 +140,7 @@ final class MySqlFenceSql {
         MySqlArguments.requireToken("upTo", upTo);
         return new FenceCall(
                 "fenceOff of resource '" + excerpt(resource) + "' up to token " + upTo,
-                "CALL fencing_guard_fence_off_3(UNHEX(?), ?, ?, ?)",
+                UNLIMITED + "CALL fencing_guard_fence_off_3(UNHEX(?), ?, ?, ?)",
                 0,
                 List.of(name, upTo, lockSeconds, graceMillis));
     }
@@ -150,12 +156,12 @@ final class MySqlFenceSql {
 
     /** Returns the call that advances the fences that are due, and then does the same as {@link #enter}. */
     String advanceAndEnter(SortedMap<String, FencingToken> tokens, Set<String> due, String steps) {
-        return "CALL fencing_guard_enter_2('" + leases(tokens, due) + "'" + fromSteps(steps);
+        return UNLIMITED + "CALL fencing_guard_enter_2('" + leases(tokens, due) + "'" + fromSteps(steps);
     }
 
     /** Returns the shortcut for {@link #advanceAndEnter}, for one lease and steps that include "compare". */
     String advanceOneAndEnter(SortedMap<String, FencingToken> one, String steps) {
-        return "CALL fencing_guard_enter_one(" + lease(one) + fromSteps(steps);
+        return UNLIMITED + "CALL fencing_guard_enter_one(" + lease(one) + fromSteps(steps);
     }
 
     /** A session in auto-commit always resumes it, also after a transaction whose begin the guard has not seen. */

@@ -158,7 +158,7 @@ final class MySqlFences implements Fences {
                 runner.procedures(
                         call.what(),
                         link -> link.withRow(send(link, call, "fencing_guard_fence_off_2"))
-.doOnNext(this::reportEnded)
+                                .doOnNext(this::reportEnded)
                                 .map(reply -> reply.text().equals(MySqlFenceSql.COMMITTED))
                                 .onErrorMap(e -> errors.ofFence(call.what(), e))));
     }

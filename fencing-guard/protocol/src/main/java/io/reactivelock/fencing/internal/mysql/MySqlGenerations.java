@@ -43,9 +43,12 @@ final class MySqlGenerations {
         }
         return current.get()
                 .doOnSuccess(found -> missedAt = null)
-                .onErrorResume(errors::lacksGeneration, missing -> MySqlDialect.forbidsEnding(link, errors)
-                        .flatMap(forbids ->
-                                forbids ? Mono.error(missing) : released.get().doOnSuccess(sent -> noteMissing())));
+                .onErrorResume(
+                        errors::lacksGeneration,
+                        missing -> MySqlDialect.forbidsEnding(link, errors)
+                                .flatMap(forbids -> forbids
+                                        ? Mono.error(missing)
+                                        : released.get().doOnSuccess(sent -> noteMissing())));
     }
 
     /** Learns from a reply of {@link MySqlSchema#EXISTING}. */

@@ -55,16 +55,12 @@ final class MySqlSequels {
         return mayCommit(statement) || (statement.ends() && statement.mayWrite());
     }
 
-    private static boolean hasSeveral(UserStatement statement) {
-        return statement.has(StatementKind.SERIES) || statement.has(StatementKind.SCRIPT);
-    }
-
     /** Prepares the question that may follow a statement in a hidden transaction. */
     Mono<Void> beforeHidden(UserStatement statement) {
         if (needsCheck(statement)) {
-            return statement.mayWrite() || hasSeveral(statement) ? count() : Mono.empty();
+            return statement.mayWrite() || statement.isSeveral() ? count() : Mono.empty();
         }
-        return hasSeveral(statement) ? link.send(MySqlEntryCalls.SAVEPOINT).then() : Mono.empty();
+        return statement.isSeveral() ? link.send(MySqlEntryCalls.SAVEPOINT).then() : Mono.empty();
     }
 
     /** Prepares the question that may follow a statement in a transaction that was begun in auto-commit. */
@@ -82,7 +78,7 @@ final class MySqlSequels {
      * further ones since. Nothing is committed then.
      */
     Mono<Sequel> ofPlain(UserStatement statement, boolean hasFailed) {
-        return hasFailed && hasSeveral(statement)
+        return hasFailed && statement.isSeveral()
                 ? calls.hasSavepoint().flatMap(has -> has ? Mono.just(Sequel.COMMIT) : Mono.error(undone()))
                 : Mono.just(Sequel.COMMIT);
     }
@@ -95,7 +91,7 @@ final class MySqlSequels {
     static @Nullable Sequel byText(UserStatement statement, boolean hasFailed, boolean isHidden, boolean resumes) {
         if (hasFailed) {
             if (isHidden) {
-                return statement.mayWrite() || hasSeveral(statement) ? null : Sequel.LEAVE;
+                return statement.mayWrite() || statement.isSeveral() ? null : Sequel.LEAVE;
             }
             return resumes && statement.mayWrite() ? null : Sequel.STAY;
         }
