@@ -40,6 +40,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import reactor.util.retry.Retry;
 
+@Tag("delayed")
 class PostgresDataSourceTest extends DataSourceContract {
     @RegisterExtension
     static final PostgresExtension SERVER = new PostgresExtension();
@@ -53,6 +54,10 @@ class PostgresDataSourceTest extends DataSourceContract {
     @BeforeAll
     static void create() {
         shared = Database.create(SERVER.server());
+    }
+
+    private String schema() {
+        return ((Database) database).schema();
     }
 
     @Test
@@ -82,7 +87,7 @@ class PostgresDataSourceTest extends DataSourceContract {
     @ParameterizedTest
     @ValueSource(strings = {"SET default_transaction_read_only = on", "SET ROLE pg_monitor"})
     void checksMaintenanceWhateverTheSessionHasSet(String setting) throws SQLException { // W3
-        database.execute("GRANT USAGE ON SCHEMA " + shared.schema() + " TO pg_monitor");
+        database.execute("GRANT USAGE ON SCHEMA " + schema() + " TO pg_monitor");
 
         blocking.runWithLock(request, lease -> {
             try (Connection connection = fenced.getConnection();
@@ -103,7 +108,7 @@ class PostgresDataSourceTest extends DataSourceContract {
     void endsAnEarlierHolderThatHasStoppedInARequest() throws SQLException { // E13
         guard.advance(resource, Database.token(1)).block(PATIENCE);
         JdbcFencingGuard hasty =
-                JdbcFencingGuard.create(pool, FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(200)));
+                JdbcFencingGuard.create(pool, FencingGuardOptions.defaults().replyTimeout(PATIENCE).lockTimeout(Duration.ofMillis(200)));
         Lease lease = locks.acquire(request).block(PATIENCE);
         try (Connection earlier = Driver.POSTGRESQL
                         .connections(database, database.host(), database.port(), Map.of())
@@ -183,7 +188,7 @@ class PostgresDataSourceTest extends DataSourceContract {
     @Tag("nightly")
     @ExtendWith(PgBouncerExtension.class)
     void tellsASlowStatementFromADeadConnectionBehindAPooler() throws SQLException { // G13
-        try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), shared.schema(), "transaction");
+        try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), schema(), "transaction");
                 TcpProxy proxy = TcpProxy.to("127.0.0.1", bouncer.port())) {
             DataSource pooled = JdbcFencingGuard.create(new DriverManagerDataSource(
                             "jdbc:postgresql://127.0.0.1:" + proxy.port() + "/"
@@ -213,7 +218,7 @@ class PostgresDataSourceTest extends DataSourceContract {
     @ExtendWith(PgBouncerExtension.class)
     void behindAPoolerOnlyAProcedureThatCommitsIsRefused() { // E23
         String call = committingProcedure(sleepInProcedure(0));
-        try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), shared.schema(), "transaction")) {
+        try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), schema(), "transaction")) {
             JdbcTemplate pooled = new JdbcTemplate(JdbcFencingGuard.create(new DriverManagerDataSource(
                             "jdbc:postgresql://127.0.0.1:" + bouncer.port() + "/"
                                     + SERVER.server().database() + "?prepareThreshold=0",
@@ -234,7 +239,7 @@ class PostgresDataSourceTest extends DataSourceContract {
     @Tag("full")
     @ExtendWith(PgBouncerExtension.class)
     void preparesNothingBehindAPooler() {
-        try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), shared.schema(), "transaction");
+        try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), schema(), "transaction");
                 HikariDataSource one = Driver.pool(
                         new DriverManagerDataSource(
                                 "jdbc:postgresql://127.0.0.1:" + bouncer.port() + "/"

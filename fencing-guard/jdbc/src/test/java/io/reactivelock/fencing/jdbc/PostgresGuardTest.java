@@ -30,15 +30,23 @@ import io.reactivelock.fencing.r2dbc.VerifySchemaContract;
 import io.reactivelock.fencing.r2dbc.WithLockContract;
 import io.reactivelock.fencing.r2dbc.WriteContract;
 import io.reactivelock.fencing.r2dbc.WriteOnceContract;
+import io.reactivelock.testservers.ReplyDelay;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The contracts on PostgreSQL's JDBC driver. The contracts that concern SQL run with a hostile schema. */
 @Tag("nightly")
+@Tag("delayed")
 class PostgresGuardTest {
     private final GuardPair<Database> plain = new GuardPair<>(Database.shared(), Driver.POSTGRESQL::subject);
     private final GuardPair<Database> hostile = new GuardPair<>(plain.database(), HostileSchema.around(plain.driver()));
+
+    /** Tests that wait for a real lease cost no further time beside others that wait for their replies. */
+    static boolean hasTime() {
+        return Boolean.getBoolean("reactivelock.long") || ReplyDelay.isSet();
+    }
 
     @Nested
     class Advances extends AdvanceContract.OnPostgres {
@@ -90,7 +98,7 @@ class PostgresGuardTest {
     }
 
     @Nested
-    @EnabledIfSystemProperty(named = "reactivelock.long", matches = "true", disabledReason = "takes too long")
+    @EnabledIf(value = "io.reactivelock.fencing.jdbc.PostgresGuardTest#hasTime", disabledReason = "takes too long")
     class Locks extends WithLockContract.OnPostgres {
         Locks() {
             super(plain);

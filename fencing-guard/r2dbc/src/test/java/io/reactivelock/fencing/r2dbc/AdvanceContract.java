@@ -8,6 +8,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -124,8 +125,8 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
     void endsTheTransactionOfAnIdleHolder() { // E13
 
         GuardSubject brief =
-                guard.with(FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofMillis(100)));
-        await(brief.advance(resource, first));
+                guard.with(PATIENT.idleInTransactionTimeout(Duration.ofMillis(100)));
+        await(guard.advance(resource, first));
         GuardSession paused = begin(READ_COMMITTED);
         // a slow machine can outlast the timeout before the insert
         await(brief.check(paused, resource, first).then(insert(paused).onErrorComplete()));
@@ -165,7 +166,7 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
 
     @Test
     void keepsTheHighestOfConcurrentFirstAdvances() {
-        for (int round = 0; round < 10; round++) {
+        for (int round = 0; round < ReplyDelay.rounds(10, 2); round++) {
             String name = resource + "/" + round;
             await(Flux.range(1, 7)
                     .map(Database::token)
@@ -181,7 +182,7 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
     void leavesTheOpenWriteOfALiveHolderAlone() { // E4, O4
         await(guard.advance(resource, first));
         Sinks.Empty<Void> end = Sinks.empty();
-        Mono<String> write = open(work -> guard.with(PATIENT).write(resource, first, work), end);
+        Mono<String> write = open(work -> guard.write(resource, first, work), end);
         GuardSubject hasty = guard.with(SHORT_WAIT);
 
         assertFails(hasty.advance(resource, second), Kind.TRANSIENT, "still open");
@@ -230,7 +231,7 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
             await(guard.advance(resource, own));
             GuardSession open = begin(READ_COMMITTED);
             await(open.run("SET LOCAL lock_timeout = 1234"));
-            await(guard.check(open, resource, own));
+            await(guard.with(FencingGuardOptions.defaults()).check(open, resource, own));
 
             String millis = "SELECT (extract(epoch FROM current_setting('%s')::interval) * 1000)::bigint";
             assertThat(await(open.number(millis.formatted("lock_timeout")))).isEqualTo(1234);
@@ -239,14 +240,14 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
         }
 
         @ParameterizedTest
-        @CsvSource({"1d, 30000", "0, 30000", "2min, 30000", "1234, 1234"})
+        @CsvSource({"1d, 600000", "0, 600000", "20min, 600000", "300123, 300123"})
         void usesTheShorterOfTheServersAndTheGuardsIdleTimeout(String serverTimeout, long expectedMillis) { // E13
             FencingToken own = token(33);
             GuardSubject subject = opened(database, Map.of("idle_in_transaction_session_timeout", serverTimeout));
             await(subject.advance(resource, own));
             GuardSession open = begin(subject, READ_COMMITTED);
 
-            await(subject.check(open, resource, own));
+            await(subject.with(PATIENT.idleInTransactionTimeout(Duration.ofMinutes(10))).check(open, resource, own));
 
             String idle = "SELECT setting::bigint FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
             assertThat(await(open.number(idle))).isEqualTo(expectedMillis);

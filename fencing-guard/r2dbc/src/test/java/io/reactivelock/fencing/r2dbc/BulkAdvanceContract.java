@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardObserver;
-import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,9 +49,9 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
     void locksNoOtherFenceWhileItWaitsForOne() { // E1, E15
         await(guard.advance(Map.of(a, first, b, first, c, first)));
         GuardSession open = checked(b, first);
-        GuardSubject patient = guard.with(PATIENT);
+        
 
-        Mono<Void> waiting = start(patient.advance(Map.of(a, second, b, second, c, second)));
+        Mono<Void> waiting = start(guard.advance(Map.of(a, second, b, second, c, second)));
         database.awaitBlocked("fencing_guard_advance", 1);
 
         // The waiting advance locks neither the fence before b nor the fence after it.
@@ -74,17 +74,18 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
 
     @Test
     void neverDeadlocks() { // E15
-        await(Flux.range(1, 200)
+        int advances = ReplyDelay.rounds(200, 8);
+        await(Flux.range(1, advances)
                 .flatMap(i -> guard.advance(numbered(20, i)).onErrorComplete(StaleTokenException.class), 8)
                 .then());
 
-        assertThat(count("CASE token WHEN 200 THEN 1 END")).isEqualTo(20);
+        assertThat(count("CASE token WHEN " + advances + " THEN 1 END")).isEqualTo(20);
     }
 
     @Test
     void reportsEachResourceToTheObserver() {
         List<String> events = Collections.synchronizedList(new ArrayList<>());
-        GuardSubject observed = guard.with(FencingGuardOptions.defaults().observer(new FencingGuardObserver() {
+        GuardSubject observed = guard.with(PATIENT.observer(new FencingGuardObserver() {
             @Override
             public void advanced(String advanced, FencingToken token, Duration took) {
                 events.add(advanced + " " + token.value());
@@ -119,7 +120,7 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
             String advance = "SELECT fencing_guard_advance_3('" + a + "', %d, '" + first.holder() + "', 60000)";
             GuardSession other = begin(READ_COMMITTED);
             await(other.run(advance.formatted(31)));
-            Mono<Void> waiting = start(guard.with(PATIENT).advance(Map.of(a, first, b, first)));
+            Mono<Void> waiting = start(guard.advance(Map.of(a, first, b, first)));
             database.awaitBlocked("fencing_guard_try_advance", 1);
 
             // This change of the uncommitted row needs the key of its resource.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.testservers.ReplyDelay;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -141,6 +142,7 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
                 .concatMap(name -> guard.advance(name, first))
                 .then());
 
+        int rounds = ReplyDelay.rounds(50, 2);
         // A deadlock would fail one of the transactions.
         await(Flux.range(0, 8)
                 .map(i -> connect(guard))
@@ -148,10 +150,10 @@ public abstract class CheckContract<D extends GuardDatabase> extends GuardContra
                         .then(Mono.defer(() -> guard.check(session, shuffled(names))))
                         .then(insert(session))
                         .then(session.commit())
-                        .repeat(49))
+                        .repeat(rounds - 1L))
                 .then());
 
-        assertThat(written()).isEqualTo(400);
+        assertThat(written()).isEqualTo(8L * rounds);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -16,7 +17,7 @@ import reactor.core.publisher.Mono;
 /** The guard returns its connection to the pool, however a call ends. */
 public abstract class ConnectionsContract<D extends GuardDatabase> extends GuardContract<D> {
     private static final int CONNECTIONS = 4;
-    private static final int CALLS = 2_000;
+    private static final int CALLS = ReplyDelay.rounds(2_000, 16);
 
     protected ConnectionsContract(GuardPair<D> pair) {
         super(pair);

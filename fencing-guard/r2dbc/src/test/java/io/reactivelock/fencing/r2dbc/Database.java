@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A separate PostgreSQL schema with the guard's tables, and the tables {@code balance} and {@code log} for tests. */
+/**
+ * A separate PostgreSQL schema with the guard's tables, and the tables {@code balance} and {@code log} for tests. If the
+ * server's replies are delayed, the methods that prepare and inspect the schema bypass the delay.
+ */
 public final class Database implements GuardDatabase {
     public static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -36,7 +39,7 @@ public final class Database implements GuardDatabase {
     private Database(PostgresServer server, String schema) {
         this.server = server;
         this.schema = schema;
-        this.own = new ConnectionPool(ConnectionPoolConfiguration.builder(factory())
+        this.own = new ConnectionPool(ConnectionPoolConfiguration.builder(direct(schema))
                 .initialSize(0)
                 .maxSize(4)
                 .maxIdleTime(Duration.ofSeconds(1))
@@ -45,7 +48,7 @@ public final class Database implements GuardDatabase {
 
     public static Database create(PostgresServer server) {
         Database database = empty(server);
-        R2dbcFencingGuard.create(database.factory()).createSchema().block(PATIENCE);
+        R2dbcFencingGuard.create(database.direct(database.schema), GuardContract.PATIENT).createSchema().block(PATIENCE);
         // seq grows under the row lock of balance, so the log has the order of the writes
         database.execute(
                 "CREATE TABLE balance (resource text PRIMARY KEY, seq bigint NOT NULL, amount bigint NOT NULL)");
@@ -66,7 +69,7 @@ public final class Database implements GuardDatabase {
         String schema = "guard_" + UUID.randomUUID().toString().replace("-", "");
         Database database = new Database(server, schema);
         Mono.usingWhen(
-                        database.factory(server.host(), server.port(), "public").create(),
+                        database.direct("public").create(),
                         connection -> Mono.from(connection
                                         .createStatement("CREATE SCHEMA " + schema)
                                         .execute())
@@ -79,6 +82,18 @@ public final class Database implements GuardDatabase {
     @Override
     public Database empty() {
         return empty(server);
+    }
+
+    @Override
+    public Database another() {
+        return create(server);
+    }
+
+    @Override
+    public boolean isShared() {
+        synchronized (Database.class) {
+            return equals(shared);
+        }
     }
 
     @Override
@@ -114,6 +129,10 @@ public final class Database implements GuardDatabase {
         return ConnectionFactories.get(options.build());
     }
 
+    private ConnectionFactory direct(String searchPath) {
+        return factory(server.direct().host(), server.direct().port(), searchPath);
+    }
+
     private ConnectionFactory factory(String host, int port, String searchPath) {
         return ConnectionFactories.get(options(host, port, searchPath).build());
     }
@@ -123,7 +142,7 @@ public final class Database implements GuardDatabase {
                 .mutate()
                 .option(ConnectionFactoryOptions.HOST, host)
                 .option(ConnectionFactoryOptions.PORT, port)
-                .option(ConnectionFactoryOptions.CONNECT_TIMEOUT, Duration.ofSeconds(5))
+                .option(ConnectionFactoryOptions.CONNECT_TIMEOUT, PATIENCE)
                 .option(Option.valueOf("schema"), searchPath)
                 // Otherwise each of thousands of connections queries types that no test uses.
                 .option(Option.valueOf("autodetectExtensions"), false)
@@ -189,13 +208,10 @@ public final class Database implements GuardDatabase {
                 .block(PATIENCE);
     }
 
-    /** Waits until this many sessions wait for a lock in a statement that contains this text. */
+    /** Counts the sessions that wait for a lock in a statement that contains this text. */
     @Override
-    public void awaitBlocked(String statement, long sessions) {
-        await(
-                "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND state = 'active' AND query LIKE '%"
-                        + statement + "%' AND pid <> pg_backend_pid()",
-                sessions);
+    public long blocked(String statement) {
+        return number(otherSessions("wait_event_type = 'Lock' AND state = 'active' AND query LIKE '%" + statement + "%'"));
     }
 
     @Override

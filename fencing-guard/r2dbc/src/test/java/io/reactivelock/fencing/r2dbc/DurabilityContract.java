@@ -13,11 +13,13 @@ import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Commits that wait for a silent synchronous standby, and calls that reach a standby. */
+@Tag("undelayed") // only shared servers have a delay
 public abstract class DurabilityContract extends GuardContract<Database> {
     private static PostgresServer server;
     private static Database waiting;

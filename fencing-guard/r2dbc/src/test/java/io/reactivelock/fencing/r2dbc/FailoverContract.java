@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The fence after the loss of the primary: on a promoted standby, and on a restored backup. */
+@Tag("undelayed") // only shared servers have a delay
 public abstract class FailoverContract extends GuardContract<Database> {
     // The standby is named at the start, and {@link #synchronous} changes only the role. After a reload of the
     // configuration, a commit could pass before every server process knows the new setting.
@@ -47,7 +49,8 @@ public abstract class FailoverContract extends GuardContract<Database> {
             await(guard.advance(resource, second));
             // An advance that the standby does not confirm has an unknown outcome.
             proxy.swallowReplies();
-            assertFails(guard.advance(resource, token(35)), Kind.UNKNOWN);
+            GuardSubject hasty = guard.with(SHORT_WAIT.replyTimeout(Duration.ofSeconds(2)));
+            assertFails(hasty.advance(resource, token(35)), Kind.UNKNOWN);
 
             GuardSubject after = failOverTo(standby);
 
@@ -112,6 +115,6 @@ public abstract class FailoverContract extends GuardContract<Database> {
     }
 
     private void connect() {
-        guard = single(replicated).with(SHORT_WAIT.replyTimeout(Duration.ofSeconds(2)));
+        guard = single(replicated);
     }
 }

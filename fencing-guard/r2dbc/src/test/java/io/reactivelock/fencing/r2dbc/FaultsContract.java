@@ -10,6 +10,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.PostgresServer;
+import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
@@ -27,7 +28,7 @@ import reactor.util.retry.Retry;
 @SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class FaultsContract<D extends GuardDatabase> extends GuardContract<D> {
     private static final FencingGuardOptions HASTY =
-            FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(1));
+            PATIENT.lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(1));
     final TcpProxy proxy = proxy();
     final GuardSubject direct = guard;
 
@@ -133,7 +134,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
 
     @Test
     void aKilledSessionRollsBackAndFreesTheFence() { // E14
-        for (int i = 0; i < 8; i++) {
+        for (int i = 0; i < ReplyDelay.rounds(8, 2); i++) {
             FencingToken next = Database.token(34 + i);
             await(direct.advance(resource, next));
             Outcome.of(guard.write(
@@ -186,11 +187,11 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
     @Test
     void reportsASilentUpdateAsUnknownAndReplacesItsConnection() { // E9, G7, G10
         database.execute("INSERT INTO log (resource, seq) VALUES ('" + resource + "', 0)");
-        guard = behind(proxy, 1).with(HASTY.replyTimeout(Duration.ofSeconds(5)));
+        guard = behind(proxy, 1).with(HASTY.replyTimeout(PATIENCE));
         String sum = "SELECT sum(seq) FROM log WHERE resource = '" + resource + "'";
         long session = sessionOf(guard);
         await(guard.update(resource, first, addOne(), resource));
-        Mono<Long> silent = guard.update(resource, first, addOne(), resource).cache();
+        Mono<Long> silent = guard.with(HASTY.replyTimeout(Duration.ofSeconds(5))).update(resource, first, addOne(), resource).cache();
 
         withholdLastReply(proxy, () -> start(silent), () -> database.number(sum) == 2);
 
@@ -262,14 +263,19 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         @Test
         void replacesAConnectionThatTheServerTerminates() { // E14, G7
             guard = behind(proxy, 1);
+            long session = sessionOf(guard);
             GuardSession holding = begin(direct, READ_COMMITTED);
             await(direct.check(holding, resource, first));
             Mono<Void> advance = start(guard.advance(resource, second));
             database.awaitBlocked("fencing_guard_advance", 1);
             // The driver reads the server's error long before it sees the connection close.
             proxy.drainRepliesSlowly(1024, Duration.ofMillis(500));
-            database.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
-                    + " AND application_name = '" + database.schema() + "'");
+            database.kill(session);
+            // The guard repeats the advance on a new connection. That attempt fails too, and the first may have counted.
+            String repeat = "FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND application_name = '"
+                    + database.schema() + "' AND pid <> " + session;
+            database.await("SELECT count(*) " + repeat, 1);
+            database.execute("SELECT pg_cancel_backend(pid) " + repeat);
 
             assertFails(advance, Kind.UNKNOWN);
 
@@ -354,6 +360,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         @Test
         void keepsTheConnectionWhenTheWorkMakesItsTransactionReadOnly() { // G10
             GuardSubject single = behind(proxy, 1);
+            long session = sessionOf(single);
 
             assertState(
                     failure(single.write(
@@ -363,7 +370,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
                     "25006");
 
             await(single.write(resource, first, this::insert));
-            assertThat(proxy.accepted()).isOne();
+            assertThat(sessionOf(single)).isEqualTo(session);
         }
     }
 

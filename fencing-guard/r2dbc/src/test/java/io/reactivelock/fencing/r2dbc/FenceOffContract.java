@@ -86,7 +86,7 @@ public abstract class FenceOffContract<D extends GuardDatabase> extends GuardCon
         GuardSession open = begin(READ_COMMITTED);
         await(guard.check(open, resource, first).then(insert(open)));
 
-        Mono<Boolean> fenced = start(guard.with(PATIENT).fenceOff(resource, 33));
+        Mono<Boolean> fenced = start(guard.fenceOff(resource, 33));
         database.awaitBlocked(FENCE_OFF, 1);
         assertThat(await(guard.highestToken(resource))).isEqualTo(first);
         await(open.commit());
@@ -100,7 +100,7 @@ public abstract class FenceOffContract<D extends GuardDatabase> extends GuardCon
         await(guard.advance(resource, first));
         GuardSession open = checked(resource, second);
 
-        Mono<Boolean> fenced = start(guard.with(PATIENT).fenceOff(resource, 33));
+        Mono<Boolean> fenced = start(guard.fenceOff(resource, 33));
         database.awaitBlocked(FENCE_OFF, 1);
         await(open.commit());
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The guard on two nodes of a cluster. */
 @Tag("nightly")
+@Tag("undelayed") // only shared servers have a delay
 public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
     private static final int WRITES = Boolean.getBoolean("reactivelock.long") ? 2_000 : 300;
 

@@ -4,6 +4,8 @@ import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -26,7 +28,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Signal;
 import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /**
  * The base of the contracts: a database, a guard, and sessions that end with the test and leave nothing open.
@@ -38,18 +42,25 @@ public abstract class GuardContract<D extends GuardDatabase> {
     static final String SERIALISATION_FAILURE = "40001";
     static final String READ_COMMITTED = "READ COMMITTED";
     static final String DELETE_NONE = "DELETE FROM log WHERE false";
-    static final FencingGuardOptions SHORT_WAIT = FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(50));
+    
+    /** The options of every guard that a test opens. A test shortens only the timeout that it is about. */
     static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
             .replyTimeout(PATIENCE.multipliedBy(2))
             .lockTimeout(PATIENCE)
             .idleInTransactionTimeout(PATIENCE);
+
+    static final FencingGuardOptions SHORT_WAIT = PATIENT.lockTimeout(Duration.ofMillis(50));
+
+    /** Reactor's scheduler has ten threads for each core, which tests that wait side by side would use up. */
+    private static final Scheduler WAITING =
+            Schedulers.newBoundedElastic(Integer.MAX_VALUE, Integer.MAX_VALUE, "blocking step", 5, true);
 
     protected final String resource = Database.resource();
     protected final FencingToken first = Database.token(33);
     protected final FencingToken second = Database.token(34);
     protected final D database;
 
-    private final GuardSubject.Driver<D> driver;
+    private final GuardPair<D> pair;
     private final List<GuardSubject> subjects = new ArrayList<>();
     private final List<GuardSession> sessions = new CopyOnWriteArrayList<>();
     private final List<TcpProxy> proxies = new ArrayList<>();
@@ -57,8 +68,8 @@ public abstract class GuardContract<D extends GuardDatabase> {
     protected GuardSubject guard;
 
     protected GuardContract(GuardPair<D> pair) {
-        this.database = pair.database();
-        this.driver = pair.driver();
+        this.pair = pair;
+        this.database = pair.database().isShared() ? SpareDatabases.borrow(pair.database()) : pair.database();
         this.guard = opened(database, Map.of());
     }
 
@@ -77,6 +88,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
             subjects.forEach(subject -> await(subject.close().onErrorComplete()));
         }
         database.awaitIdle();
+        SpareDatabases.giveBack(pair.database(), database);
     }
 
     protected final GuardSubject opened(D other, Map<String, String> settings) {
@@ -84,7 +96,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
     }
 
     protected final GuardSubject opened(D other, String host, int port, int connections, Map<String, String> settings) {
-        GuardSubject subject = driver.open(other, host, port, connections, settings);
+        GuardSubject subject = pair.driver().open(other, host, port, connections, settings).with(PATIENT);
         subjects.add(subject);
         return subject;
     }
@@ -193,7 +205,12 @@ public abstract class GuardContract<D extends GuardDatabase> {
 
     /** Runs a blocking step away from the driver's threads. */
     static Mono<Void> blocking(Runnable step) {
-        return Mono.<Void>fromRunnable(step).subscribeOn(Schedulers.boundedElastic());
+        return Mono.<Void>fromRunnable(step).subscribeOn(WAITING);
+    }
+
+    /** Returns a client whose clock stands still, so that its leases last however slow the test is. */
+    static LockClient withoutExpiry(ForgetfulBackend backend) {
+        return LockClient.create(backend, LockClientOptions.defaults().scheduler(VirtualTimeScheduler.create()));
     }
 
     /** Forwards one round trip at a time until the call has taken effect, and withholds the last reply. */

@@ -3,11 +3,12 @@ package io.reactivelock.fencing.r2dbc;
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * A database with the guard's schema, and the SQL that differs between servers. Tests write to the tables {@code balance}
@@ -26,6 +27,12 @@ public interface GuardDatabase {
 
     /** Returns a new database without tables on the same server. */
     GuardDatabase empty();
+
+    /** Returns a new database with the guard's schema and the tables of the tests, on the same server. */
+    GuardDatabase another();
+
+    /** Tells whether the tests of a contract share this database, in contrast to one that a test has created. */
+    boolean isShared();
 
     /** Returns the same database for a user with the right to create triggers. */
     GuardDatabase owner();
@@ -61,8 +68,12 @@ public interface GuardDatabase {
 
     void awaitEnded(long session);
 
-    /** Waits until this many sessions wait for a lock. Only PostgreSQL shows the call that waits. */
-    void awaitBlocked(String statement, long sessions);
+    /** Counts the sessions that wait for a lock. Only PostgreSQL shows the call that waits. */
+    long blocked(String statement);
+
+    default void awaitBlocked(String statement, long sessions) {
+        until(sessions + " blocked sessions", () -> blocked(statement) == sessions);
+    }
 
     void awaitSleeping(long sessions);
 
@@ -75,11 +86,18 @@ public interface GuardDatabase {
     void awaitIdle();
 
     default void await(String sql, long expected) {
-        Mono.fromSupplier(() -> number(sql))
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(number -> number == expected)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
-                .block(PATIENCE);
+        until(expected + " from " + sql, () -> number(sql) == expected);
+    }
+
+    /** Asks on the caller's thread until a fact holds. Tests that run side by side ask less often. */
+    static void until(String fact, BooleanSupplier holds) {
+        long start = System.nanoTime();
+        while (!holds.getAsBoolean()) {
+            if (System.nanoTime() - start > PATIENCE.toNanos()) {
+                throw new AssertionError("waited in vain for " + fact);
+            }
+            Mono.delay(Duration.ofMillis(ReplyDelay.isSet() ? 250 : 5)).block();
+        }
     }
 
     /** Returns the committed fence of a resource, or 0 if it has none. */
@@ -87,9 +105,15 @@ public interface GuardDatabase {
         return number("SELECT coalesce(max(token), 0) FROM fencing_guard WHERE resource = '" + resource + "'");
     }
 
-    /** Returns the places to cut a commit: each byte of its header and its end, and every eighth byte between. */
+    /**
+     * Returns the places to cut a commit: each byte of its header and its end, and every eighth byte between. Each cut
+     * costs a new connection, so delayed tests cut only after the first byte and after the last.
+     */
     default int[] commitCuts() {
         int length = commitBytes();
+        if (ReplyDelay.isSet()) {
+            return new int[] {1, length};
+        }
         return IntStream.rangeClosed(1, length)
                 .filter(bytes -> bytes <= 8 || bytes > length - 12 || bytes % 8 == 0)
                 .toArray();

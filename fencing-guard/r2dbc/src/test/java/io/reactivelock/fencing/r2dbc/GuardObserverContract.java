@@ -25,7 +25,7 @@ public abstract class GuardObserverContract<D extends GuardDatabase> extends Gua
     final List<String> events = new CopyOnWriteArrayList<>();
     final ForgetfulBackend backend = new ForgetfulBackend(true);
     final LockClient locks = LockClient.create(backend);
-    final FencingGuardOptions observed = FencingGuardOptions.defaults().observer(new Recorder());
+    final FencingGuardOptions observed = PATIENT.observer(new Recorder());
     final GuardSubject seen = guard.with(observed);
 
     protected GuardObserverContract(GuardPair<D> pair) {
@@ -91,7 +91,7 @@ public abstract class GuardObserverContract<D extends GuardDatabase> extends Gua
         await(guard.advance(resource, first));
         TcpProxy proxy = proxy();
         GuardSubject behind = behind(proxy, 1)
-                .with(observed.lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(2)));
+                .with(observed);
 
         failure(behind.write(
                 resource,
@@ -104,7 +104,7 @@ public abstract class GuardObserverContract<D extends GuardDatabase> extends Gua
 
     @Test
     void ignoresErrorsOfTheObserver() {
-        GuardSubject throwing = guard.with(FencingGuardOptions.defaults().observer(new FencingGuardObserver() {
+        GuardSubject throwing = guard.with(PATIENT.observer(new FencingGuardObserver() {
             @Override
             public void advanced(String advancedResource, FencingToken token, Duration took) {
                 throw new IllegalStateException("on purpose");

@@ -57,6 +57,7 @@ public abstract class HandleContract<D extends GuardDatabase> extends GuardContr
 
     @Test
     void aStatementThatOutlastsTheReplyTimeoutFailsTheCallAndIsStopped() { // E22, T4
+        await(single.advance(resource, first)); // connects without the short timeout
         GuardSubject hasty = single.with(SHORT_WAIT.replyTimeout(Duration.ofSeconds(3)));
 
         Mono<String> write = hasty.write(
@@ -68,7 +69,7 @@ public abstract class HandleContract<D extends GuardDatabase> extends GuardContr
                 })));
 
         assertFails(write, Kind.TRANSIENT);
-        await(guard.with(PATIENT).advance(resource, second));
+        await(guard.advance(resource, second));
         assertThat(written()).isZero();
     }
 
@@ -113,11 +114,11 @@ public abstract class HandleContract<D extends GuardDatabase> extends GuardContr
     }
 
     private <T> Mono<T> run(Call call, Function<GuardSession, Mono<T>> work) {
-        GuardSubject patient = single.with(PATIENT);
+        
         return switch (call) {
-            case WRITE -> patient.write(resource, first, work);
-            case WRITE_ONCE -> patient.writeOnce(resource, first, "id", work);
-            case ONCE -> patient.once(resource).run("id", work);
+            case WRITE -> single.write(resource, first, work);
+            case WRITE_ONCE -> single.writeOnce(resource, first, "id", work);
+            case ONCE -> single.once(resource).run("id", work);
         };
     }
 

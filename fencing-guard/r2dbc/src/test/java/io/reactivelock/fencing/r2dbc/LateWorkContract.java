@@ -1,8 +1,8 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -96,7 +96,7 @@ public abstract class LateWorkContract<D extends GuardDatabase> extends GuardCon
         return switch (call) {
             case WRITE -> single.write(resource, first, work);
             case WRITE_ONCE -> single.writeOnce(resource, first, "id", work);
-            case ONCE -> single.once(resource).maxWait(Duration.ofSeconds(29)).run("id", work);
+            case ONCE -> single.once(resource).maxWait(PATIENCE).run("id", work);
         };
     }
 }

@@ -11,6 +11,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.UUID;
@@ -67,7 +68,7 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
         GuardSession earlier = checked(resource, first);
         await(addOne(earlier));
 
-        Mono<Long> sale = start(at(isolation).with(PATIENT).lockAndWrite(locks, request, this::addOne));
+        Mono<Long> sale = start(at(isolation).lockAndWrite(locks, request, this::addOne));
         database.awaitBlocked("fencing_guard", 1);
         await(earlier.commit());
 
@@ -81,7 +82,7 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
         Sinks.Empty<Void> end = Sinks.empty();
         Mono<String> sale = open(work -> guard.lockAndWrite(locks, request, work), end);
 
-        Mono<Long> late = start(guard.with(PATIENT).write(resource, first, this::addOne));
+        Mono<Long> late = start(guard.write(resource, first, this::addOne));
         database.awaitBlocked("fencing_guard", 1);
         end.tryEmitEmpty();
 
@@ -93,7 +94,8 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
     void losesNoUpdateWhileTheCounterFallsBack() { // D3, D4
         AtomicInteger runs = new AtomicInteger();
 
-        await(Flux.range(0, 30)
+        int sales = ReplyDelay.rounds(30, 8);
+        await(Flux.range(0, sales)
                 .flatMap(
                         i -> guard.lockAndWrite(locks, request, connection -> {
                             if (runs.incrementAndGet() % 7 == 0) {
@@ -104,9 +106,9 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
                         4)
                 .then());
 
-        assertThat(runs).hasValue(30);
-        assertThat(backend.grants).hasValueGreaterThan(30);
-        assertThat(database.number(amount())).isEqualTo(30);
+        assertThat(runs).hasValue(sales);
+        assertThat(backend.grants).hasValueGreaterThan(sales);
+        assertThat(database.number(amount())).isEqualTo(sales);
     }
 
     @Test
@@ -214,18 +216,27 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
         void endsTheTransactionOfAPausedHolderWithItsLease() { // E13
             await(guard.lockAndWrite(locks, request, this::addOne));
             TcpProxy proxy = proxy();
+            Sinks.Empty<Void> inserted = Sinks.empty();
             Sinks.Empty<Void> resume = Sinks.empty();
-            GuardSubject pausing =
-                    behind(proxy, 1).with(FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofHours(1)));
-            Mono<String> paused =
-                    open(work -> pausing.lockAndWrite(locks, request.leaseTime(Duration.ofSeconds(3)), work), resume);
+            GuardSubject pausing = behind(proxy, 1).with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
+            await(pausing.highestToken(resource)); // a holder waits for a connection only for the time of its lease
+            LockClient stopped = withoutExpiry(backend);
+            Mono<Void> paused = start(pausing.lockAndWrite(
+                    stopped,
+                    request.leaseTime(Duration.ofSeconds(3)),
+                    connection -> insert(connection)
+                            .onErrorComplete() // the server's timer can fire before the insert
+                            .doOnSuccess(done -> inserted.tryEmitEmpty())
+                            .then(resume.asMono())));
+            await(Mono.firstWithSignal(inserted.asMono(), paused));
             proxy.holdRequests();
 
-            await(guard.with(PATIENT).advance(resource, Database.token(1_000)));
+            await(guard.advance(resource, Database.token(1_000)));
             proxy.heal();
             resume.tryEmitEmpty();
 
             failure(paused);
+            await(stopped.close());
             assertThat(written()).isZero();
         }
 
@@ -244,7 +255,7 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
                     }));
             LockRequest renewing =
                     request.renewalInterval(Duration.ofMillis(50)).uncancellableWork();
-            Mono<Long> sale = start(guard.with(PATIENT).lockAndWrite(client, renewing, this::addOne));
+            Mono<Long> sale = start(guard.lockAndWrite(client, renewing, this::addOne));
             database.awaitBlocked("fencing_guard", 1);
 
             backend.held.clear();

@@ -7,16 +7,15 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlServer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /**
- * A database of a MySQL or MariaDB server.
+ * A database of a MySQL or MariaDB server. If the server's replies are delayed, {@link #host()} and {@link #port()} lead
+ * through the delay, while the users prepare and inspect the database without it.
  *
  * @param user the user of the guard
  * @param root the user that sees other sessions, and may create triggers despite a binary log
@@ -25,17 +24,20 @@ import reactor.core.scheduler.Schedulers;
 public record MySqlGuardDatabase(
         MySqlServer server, MySqlDatabase user, MySqlDatabase root, Function<MySqlDatabase, String> url)
         implements GuardDatabase {
-    /** InnoDB refreshes its list of transactions only if the list was not read for 100 ms. */
-    private static final Duration REFRESH = Duration.ofMillis(110);
+    
 
     public static MySqlGuardDatabase create(MySqlServer server, Function<MySqlDatabase, String> url) {
-        MySqlDatabase user = server.newDatabase();
-        return new MySqlGuardDatabase(server, user, server.rootIn(user), url).prepared();
+        return empty(server, url).prepared();
+    }
+
+    private static MySqlGuardDatabase empty(MySqlServer server, Function<MySqlDatabase, String> url) {
+        MySqlDatabase user = server.direct().newDatabase();
+        return new MySqlGuardDatabase(server, user, server.direct().rootIn(user), url);
     }
 
     /** Creates the guard's schema and the tables of the tests. */
     MySqlGuardDatabase prepared() {
-        R2dbcFencingGuard.create(sessions(host(), port(), Map.of()))
+        R2dbcFencingGuard.create(sessions(user.host(), user.port(), Map.of()), GuardContract.PATIENT)
                 .createSchema()
                 .block(PATIENCE);
         user.execute(
@@ -47,8 +49,17 @@ public record MySqlGuardDatabase(
 
     @Override
     public MySqlGuardDatabase empty() {
-        MySqlDatabase other = server.newDatabase();
-        return new MySqlGuardDatabase(server, other, server.rootIn(other), url);
+        return empty(server, url);
+    }
+
+    @Override
+    public MySqlGuardDatabase another() {
+        return create(server, url);
+    }
+
+    @Override
+    public boolean isShared() {
+        return true;
     }
 
     @Override
@@ -58,7 +69,7 @@ public record MySqlGuardDatabase(
 
     /** Returns the same database for a user without the rights to create and drop. */
     MySqlGuardDatabase limited() {
-        return new MySqlGuardDatabase(server, server.newUser(user, "SELECT, INSERT, UPDATE, EXECUTE"), root, url);
+        return new MySqlGuardDatabase(server, server.direct().newUser(user, "SELECT, INSERT, UPDATE, EXECUTE"), root, url);
     }
 
     /** Returns the statements that prepare a new session. Its timeouts differ from every default. */
@@ -80,12 +91,17 @@ public record MySqlGuardDatabase(
 
     @Override
     public String host() {
-        return user.host();
+        return isOnItsServer() ? server.host() : user.host();
     }
 
     @Override
     public int port() {
-        return user.port();
+        return isOnItsServer() ? server.port() : user.port();
+    }
+
+    /** Returns false for a node of a cluster. */
+    private boolean isOnItsServer() {
+        return user.port() == server.direct().port();
     }
 
     @Override
@@ -168,21 +184,18 @@ public record MySqlGuardDatabase(
     }
 
     @Override
-    public void awaitBlocked(String statement, long sessions) {
-        transactions("trx_state = 'LOCK WAIT'")
-                .repeat()
-                .filter(count -> count == sessions)
-                .blockFirst(PATIENCE);
+    public long blocked(String statement) {
+        return InnoDbTransactions.count(root, "LOCK WAIT");
     }
 
     @Override
     public long openTransactions() {
-        return transactions("TRUE").blockOptional(PATIENCE).orElseThrow();
+        return InnoDbTransactions.count(root, "");
     }
 
     @Override
     public void awaitIdle() {
-        transactions("TRUE").repeat().filter(count -> count == 0).blockFirst(PATIENCE);
+        GuardDatabase.until("the end of all transactions", () -> openTransactions() == 0);
     }
 
     @Override
@@ -197,11 +210,5 @@ public record MySqlGuardDatabase(
         await("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE DB = DATABASE() AND INFO IS NOT NULL", 1);
     }
 
-    /** Pauses before each query, so that no query returns the cached list of an earlier query. */
-    private Mono<Long> transactions(String condition) {
-        String sql = "SELECT COUNT(*) FROM information_schema.INNODB_TRX JOIN information_schema.PROCESSLIST"
-                + " ON ID = trx_mysql_thread_id WHERE DB = DATABASE() AND " + condition;
-        return Mono.delay(REFRESH, Schedulers.boundedElastic())
-                .map(tick -> Long.parseLong(root.execute(sql).get(0)));
-    }
+    
 }

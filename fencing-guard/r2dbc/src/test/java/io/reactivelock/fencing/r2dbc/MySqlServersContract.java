@@ -15,6 +15,7 @@ import reactor.core.publisher.Sinks;
 
 /** The guard on servers that the tests start and stop themselves. */
 @Tag("nightly")
+@Tag("undelayed") // only shared servers have a delay
 public abstract class MySqlServersContract extends GuardContract<MySqlGuardDatabase> {
     @RegisterExtension
     static final MySqlExtension OWN = MySqlExtension.ofOnesOwn();

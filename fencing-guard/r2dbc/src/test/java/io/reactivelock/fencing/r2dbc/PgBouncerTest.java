@@ -55,7 +55,7 @@ class PgBouncerTest {
         int port = start("transaction");
         ConnectionPool pool =
                 Database.pool(database.factory("127.0.0.1", port, Map.of("preparedStatementCacheQueries", 0)), 6);
-        R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
+        R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool, PATIENT);
         guard.advance("order:0", token).block(PATIENCE);
 
         Long written = Flux.range(0, 200)

@@ -14,6 +14,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.r2dbc.R2dbcSubject.R2dbcSession;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
@@ -358,7 +359,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
             await(single.advance(resource, first));
             Mono<Void> write = single.write(resource, first, it -> insert(it).then(insert(it)));
 
-            for (int round = 0; round < 300; round++) {
+            for (int round = 0; round < ReplyDelay.rounds(300, 3); round++) {
                 await(write.take(Duration.ofNanos(round * 20_000L)));
                 await(borrowing(single, it -> blocking(() -> MySqlGuardDatabase.assertUnchanged(it))));
             }

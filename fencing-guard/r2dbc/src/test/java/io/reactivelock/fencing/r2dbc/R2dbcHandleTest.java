@@ -1,5 +1,8 @@
 package io.reactivelock.fencing.r2dbc;
 
+import org.junit.jupiter.api.Tag;
+
+@Tag("delayed")
 class R2dbcHandleTest extends R2dbcHandleContract.OnPostgres {
     R2dbcHandleTest() {
         super(R2dbcSubject.onPostgres());

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writes that race with the advance of the next holder. */
+@Tag("undelayed") // equal delays keep both sides in step, so the control would accept no stale write
 public abstract class RaceContract<D extends GuardDatabase> extends GuardContract<D> {
     private static final int MANY = Boolean.getBoolean("reactivelock.long") ? 20_000 : 300;
 

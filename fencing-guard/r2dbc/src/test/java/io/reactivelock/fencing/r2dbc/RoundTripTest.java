@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 @Tag("full")
+@Tag("delayed")
 class RoundTripTest extends RoundTripContract<Database> {
     RoundTripTest() {
         super(R2dbcSubject.onPostgres(), new Limits(1, 1, 3, 3, 3));

@@ -9,6 +9,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
@@ -127,13 +128,10 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
     @Test
     void reportsALostReplyAsUnknown() { // E9
         try (TcpProxy proxy = proxy()) {
-            GuardSubject far = behind(proxy, 1)
-                    .with(FencingGuardOptions.defaults()
-                            .lockTimeout(Duration.ofMillis(100))
-                            .replyTimeout(Duration.ofSeconds(5)));
+            GuardSubject far = behind(proxy, 1).with(SHORT_WAIT);
             await(far.advance(rows, "7", first));
             await(far.update(rows, "7", first, add, 1));
-            Mono<Long> silent = far.update(rows, "7", first, add, 1).cache();
+            Mono<Long> silent = far.with(SHORT_WAIT.replyTimeout(Duration.ofSeconds(5))).update(rows, "7", first, add, 1).cache();
 
             withholdLastReply(
                     proxy, () -> start(silent), () -> database.number("SELECT sum(units) FROM " + table) == 2);
@@ -159,7 +157,7 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
     /** Adds the tests of PostgreSQL. */
     public abstract static class OnPostgres extends RowFenceContract<Database> {
         private static final int LANES = 3;
-        private static final int ROUNDS = 40;
+        private static final int ROUNDS = ReplyDelay.rounds(40, 3);
         /**
          * The stale writes of one transaction. Each is slower than the last, because PostgreSQL keeps every row version
          * until the transaction ends.

@@ -133,17 +133,17 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
 
     @Test
     void reportsARunningAttemptAndLetsOneWaiterTakeOverFromAFailure() { // T3, T6, T10
-        OnceSubject patient = guard.with(PATIENT).once(resource);
+        
         Sinks.Empty<Void> end = Sinks.empty();
-        open(work -> patient.remember("id", work), end);
+        open(work -> once.remember("id", work), end);
 
-        assertThat(failure(patient.maxWait(Duration.ofMillis(1)).run("id", this::work)))
+        assertThat(failure(once.maxWait(Duration.ofMillis(1)).run("id", this::work)))
                 .isInstanceOfSatisfying(FencingGuardException.class, e -> {
                     assertThat(e.kind()).isEqualTo(Kind.TRANSIENT);
                     assertThat(e.isStillRunning()).isTrue();
                 });
         Mono<List<String>> retries = start(Flux.range(0, 4)
-                .flatMap(i -> patient.remember("id", this::work))
+                .flatMap(i -> once.remember("id", this::work))
                 .collectList());
         database.awaitBlocked("", 4);
         end.tryEmitError(new IllegalStateException("declined"));
@@ -156,7 +156,7 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
     void doesNotLimitTheWorkByTheWaitForAnId() { // T10
         GuardSession holding = begin(READ_COMMITTED);
         await(insert(holding, "contended"));
-        Mono<Void> waiting = start(guard.with(PATIENT)
+        Mono<Void> waiting = start(guard
                 .once(resource)
                 .maxWait(Duration.ofMillis(1))
                 .run("id", it -> insert(it, "contended")));
@@ -223,7 +223,7 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
         assertRejected(() -> once.forget(Duration.ZERO), "at least 1 second");
         assertRejected(() -> once.forgetOwn(Duration.ofMillis(999)), "at least 1 second");
         assertRejected(() -> once.maxWait(Duration.ZERO), "max wait must be at least 1 ms");
-        assertRejected(() -> once.maxWait(Duration.ofSeconds(30)), "max wait must be");
+        assertRejected(() -> once.maxWait(PATIENT.replyTimeout()), "max wait must be");
         assertRejected(() -> once.maxResult(0), "from 1 to 8000000");
         assertRejected(() -> once.maxResult(8_000_001), "from 1 to 8000000");
     }

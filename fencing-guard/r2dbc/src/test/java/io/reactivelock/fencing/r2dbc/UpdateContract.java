@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,10 +81,10 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
         database.execute("INSERT INTO balance VALUES ('" + resource + "', 0, 0)");
         GuardSession other = begin(READ_COMMITTED);
         await(other.run("SELECT 1 FROM balance WHERE resource = '" + resource + "' FOR UPDATE"));
-        Mono<Long> update = start(guard.with(PATIENT)
+        Mono<Long> update = start(guard
                 .update(resource, first, "UPDATE balance SET amount = 1 WHERE resource = $1", resource));
         database.awaitBlocked("UPDATE balance", 1);
-        Mono<Void> advance = start(guard.with(PATIENT).advance(resource, second));
+        Mono<Void> advance = start(guard.advance(resource, second));
         database.awaitBlocked("", 2);
 
         await(other.commit());
@@ -231,7 +231,8 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
             database.awaitBlocked("fencing_guard_advance", 1);
             // The second holder writes without waiting for its advance.
             Mono<Long> early = start(guard.update(resource, second, COUNT, resource));
-            await(early.onErrorComplete().timeout(Duration.ofSeconds(5), Mono.empty()));
+            CompletableFuture<?> ended = early.toFuture();
+            GuardDatabase.until("the update's end or wait", () -> ended.isDone() || database.blocked("") == 2);
             await(writing.commit());
             await(advance);
 

@@ -9,10 +9,12 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,7 +28,7 @@ import reactor.core.scheduler.Schedulers;
 /** The whole path: acquire, advance, work and release. */
 public abstract class WithLockContract<D extends GuardDatabase> extends GuardContract<D> {
     final String name = resource;
-    final LockRequest request = LockRequest.of(name);
+    final LockRequest request = LockRequest.of(name).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
     final ForgetfulBackend backend = new ForgetfulBackend(true);
     final LockClient locks = LockClient.create(backend);
 
@@ -85,9 +87,10 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
         LockClient eager = LockClient.create(
                 backend, LockClientOptions.defaults().backOff(Duration.ofMillis(1), Duration.ofMillis(5)));
 
-        await(Flux.range(0, 60)
+        int sales = ReplyDelay.rounds(60, 8);
+        await(Flux.range(0, sales)
                 .flatMap(
-                        i -> guard.withLock(eager, request.waitTime(PATIENCE), token -> {
+                        i -> guard.withLock(eager, request, token -> {
                             if (round.incrementAndGet() % 7 == 0) {
                                 backend.counter.set(0);
                             }
@@ -98,7 +101,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
         await(eager.close());
 
         assertThat(database.number("SELECT amount FROM balance WHERE resource = '" + name + "'"))
-                .isEqualTo(60);
+                .isEqualTo(sales);
     }
 
     @Test
@@ -150,7 +153,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
     void endsTheTransactionOfAPausedHolderWithItsLease(boolean transactionOfItsOwn) { // E13
         try (TcpProxy proxy = proxy()) {
             GuardSubject pausing =
-                    behind(proxy, 2).with(FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofHours(1)));
+                    behind(proxy, 2).with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
             Sinks.Empty<Void> paused = Sinks.empty();
             Mono<Void> pause = Mono.fromRunnable(() -> {
                         proxy.holdRequests();
@@ -159,29 +162,25 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
                     .then(Mono.never());
             GuardSession own = begin(pausing, READ_COMMITTED);
 
-            Disposable holder = pausing.withLock(
-                            locks,
+            await(pausing.highestToken(name)); // a holder waits for a connection only for the time of its lease
+            LockClient stopped = withoutExpiry(backend);
+            // the server's timer can fire before the insert
+            Function<GuardSession, Mono<Void>> work = it -> insert(it).onErrorComplete().then(pause);
+            Disposable holder = pausing.withLock(stopped,
                             request.leaseTime(Duration.ofSeconds(3)),
                             token -> transactionOfItsOwn
-                                    ? pausing.check(own, name, token)
-                                            .then(insert(own))
-                                            .then(pause)
-                                    : pausing.write(
-                                            name,
-                                            token,
-                                            connection -> insert(connection).then(pause)))
-                    .subscribe(never -> {}, failed -> {});
+                                    ? pausing.check(own, name, token).then(work.apply(own)) : pausing.write(name, token, work))
+                    .subscribe(never -> {}, paused::tryEmitError);
             await(paused.asMono());
 
-            await(guard.with(FencingGuardOptions.defaults()
-                            .replyTimeout(Duration.ofMinutes(2))
-                            .lockTimeout(Duration.ofMinutes(1)))
+            await(guard
                     .advance(name, Database.token(1_000)));
             holder.dispose();
             proxy.heal();
             if (transactionOfItsOwn) {
                 failure(own.commit());
             }
+            await(stopped.close());
             assertThat(written()).isZero();
         }
     }
@@ -206,7 +205,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
         void keepsTheTransactionOfAHolderThatRenews(boolean transactionOfItsOwn) { // E13
             GuardSession own = begin(READ_COMMITTED);
             GuardSubject patient =
-                    guard.with(FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofHours(1)));
+                    guard.with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
 
             await(patient.withLock(
                     locks,

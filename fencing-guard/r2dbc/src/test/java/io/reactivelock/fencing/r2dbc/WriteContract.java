@@ -113,14 +113,14 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
     void commitsNothingAfterTheIdleTimeout() { // E9, E13
         await(guard.advance(resource, first));
         GuardSubject impatient =
-                guard.with(FencingGuardOptions.defaults().idleInTransactionTimeout(Duration.ofSeconds(1)));
+                guard.with(PATIENT.idleInTransactionTimeout(Duration.ofSeconds(1)));
 
         Outcome.of(impatient.write(
                         resource,
                         first,
                         connection -> insert(connection, "idle")
-                                .then(connection.number(database.sessionId()))
-                                .flatMap(id -> blocking(() -> database.awaitEnded(id)))))
+.onErrorComplete() // the timeout can pass before the insert
+.then(blocking(database::awaitIdle))))
                 // The outcome is unknown if the connection is reset before the driver reads the server's error.
                 .expectErrorSatisfies(
                         e -> assertThat(((FencingGuardException) e).kind()).isIn(Kind.TRANSIENT, Kind.UNKNOWN))
@@ -274,9 +274,10 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
         @Test
         void limitsItsTransactionByTheOptions() { // E13, T3
             await(guard.advance(resource, first));
-            OnceSubject hasty = guard.once(resource).maxWait(Duration.ofMillis(1));
+            GuardSubject usual = guard.with(FencingGuardOptions.defaults());
+            OnceSubject hasty = usual.once(resource).maxWait(Duration.ofMillis(1));
 
-            assertThat(await(guard.<String>write(resource, first, it -> it.text(TIMEOUTS))))
+            assertThat(await(usual.<String>write(resource, first, it -> it.text(TIMEOUTS))))
                     .isEqualTo("0 30 5");
             assertThat(await(hasty.remember("id", it -> it.text(TIMEOUTS)))).isEqualTo("0 30 5");
             assertThat(await(hasty.remember("id", it -> Mono.just("again")))).isEqualTo("0 30 5");
@@ -298,9 +299,11 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
             await(guard.advance(resource, first));
             GuardSubject idle = guard.with(SHORT_WAIT.idleInTransactionTimeout(Duration.ofSeconds(1)));
             Mono<FencingToken> overtake =
-                    guard.with(PATIENT).advance(resource, second).then(guard.highestToken(resource));
+                    guard.advance(resource, second).then(guard.highestToken(resource));
             Function<GuardSession, Mono<Void>> work =
-                    it -> insert(it).then(Mono.defer(() -> start(overtake))).then(untilCloseShows(it));
+                    it -> insert(it)
+.onErrorComplete() // the timeout can pass before the insert
+.then(Mono.defer(() -> start(overtake))).then(untilCloseShows(it));
 
             assertFails(idle.write(resource, first, work), Kind.TRANSIENT, "before the commit");
             assertThat(written()).isZero();

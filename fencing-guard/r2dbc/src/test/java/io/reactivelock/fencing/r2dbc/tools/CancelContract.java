@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
@@ -22,12 +23,13 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
 /** A cancel request names a session, not a statement. It must reach the cancelled statement, and no later statement. */
+@ChangesJvm("the hook for dropped errors")
 abstract class CancelContract extends ToolScenarios {
     private static final int CALLS = 400;
 
     final TcpProxy proxy = TcpProxy.to(database.host(), database.port());
     final ConnectionPool one = Database.pool(database.factory(proxy.host(), proxy.port()), 1);
-    final TransactionLock locks = TransactionLock.create(one);
+    final TransactionLock locks = TransactionLock.create(one, PATIENT);
 
     CancelContract(ToolDatabase database) {
         super(database);
@@ -41,7 +43,6 @@ abstract class CancelContract extends ToolScenarios {
 
     @AfterEach
     void close() {
-        Hooks.resetOnErrorDropped();
         proxy.heal();
         one.close().block(PATIENCE);
         proxy.close();
@@ -74,7 +75,7 @@ abstract class CancelContract extends ToolScenarios {
 
     @Test
     void cancelsAtRandomMomentsHitNoOtherStatementAndLeaveNoWaiter() { // T4, G7
-        TransactionLock contended = TransactionLock.create(pool);
+        TransactionLock contended = TransactionLock.create(pool, PATIENT);
 
         // Every second call is an unrelated statement on the same pool, and must not fail.
         Flux.range(0, CALLS)

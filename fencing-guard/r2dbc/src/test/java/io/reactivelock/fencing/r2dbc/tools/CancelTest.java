@@ -24,23 +24,27 @@ class CancelTest extends CancelContract {
 
     @Test
     void closesASessionWithAnUndeliveredCancelRequest() { // T4, G7
-        TransactionLock hasty = TransactionLock.create(
-                one, HASTY.replyTimeout(Duration.ofSeconds(5)).lockTimeout(Duration.ofSeconds(2)));
-        Connection holder = begin();
-        locks.lock(holder, name).block(PATIENCE);
-        Disposable waiting = hasty.withLock(name, it -> Mono.empty()).subscribe();
-        awaitWaiting(1);
-        long pid = database.number("SELECT pid::bigint FROM pg_locks WHERE NOT granted AND locktype = 'advisory'"
-                + " AND ((classid::bigint << 32) | objid::bigint) = " + TransactionLock.key(name));
+        long pid = Mono.usingWhen(
+                        one.create(),
+                        it -> Database.query(it, "SELECT pg_backend_pid()::bigint").single(),
+                        Connection::close)
+                .blockOptional(PATIENCE)
+                .orElseThrow();
+        TransactionLock hasty = TransactionLock.create(one, HASTY.replyTimeout(Duration.ofSeconds(5)));
+        Disposable working = hasty.withLock(name, it -> Database.run(it, database.sleep(600))).subscribe();
+        database.await("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND pid = " + pid, 1);
         proxy.holdRequests();
         proxy.connections().get(0).releaseRequests();
 
-        waiting.dispose();
+        long accepted = proxy.accepted();
+        working.dispose();
+        proxy.whenAccepted(accepted + 1).block(PATIENCE);
 
-        // The lock timeout ends the statement while the cancel request is still on its way.
+        // The statement ends while the guard's cancel request is still on its way.
+        database.execute("SELECT pg_cancel_backend(" + pid + ")");
         database.await("SELECT count(*) FROM pg_stat_activity WHERE pid = " + pid, 0);
         proxy.heal();
-        Database.close(holder);
+        
 
         assertThat(locks.withLock(name, it -> Mono.just("next")).block(PATIENCE))
                 .isEqualTo("next");

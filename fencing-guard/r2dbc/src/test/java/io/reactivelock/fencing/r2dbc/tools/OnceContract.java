@@ -20,7 +20,7 @@ import reactor.core.publisher.Sinks;
 
 /** Operation ids in a caller's transaction, which only R2DBC offers. {@code RunOnceContract} has the other tests. */
 abstract class OnceContract extends ToolScenarios {
-    final Once once = Once.create(pool, name);
+    final Once once = Once.create(pool, name, PATIENT);
 
     OnceContract(ToolDatabase database) {
         super(database);

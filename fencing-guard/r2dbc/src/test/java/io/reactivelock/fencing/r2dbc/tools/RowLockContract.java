@@ -22,7 +22,7 @@ import reactor.core.publisher.Mono;
 
 abstract class RowLockContract extends ToolScenarios {
     final String select = database.sql("SELECT amount FROM account WHERE id = ? FOR UPDATE");
-    final RowLock rows = RowLock.create(pool);
+    final RowLock rows = RowLock.create(pool, PATIENT);
 
     RowLockContract(ToolDatabase database) {
         super(database);
@@ -100,7 +100,7 @@ abstract class RowLockContract extends ToolScenarios {
         insertAccount();
         Connection holder = begin();
         lock(holder, select).block(PATIENCE);
-        Disposable waiting = withAccount(RowLock.create(pool, PATIENT), select, (it, amount) -> set(it, 7))
+        Disposable waiting = withAccount(rows, select, (it, amount) -> set(it, 7))
                 .subscribe();
         awaitWaiting(1);
 
@@ -117,7 +117,7 @@ abstract class RowLockContract extends ToolScenarios {
         insertAccount();
         Connection one = begin();
         Connection two = begin();
-        TransactionLock names = TransactionLock.create(pool);
+        TransactionLock names = TransactionLock.create(pool, PATIENT);
         lock(one, select).then(names.lock(two, name)).block(PATIENCE);
 
         List<Boolean> locked = Mono.zip(

@@ -22,12 +22,15 @@ import reactor.core.publisher.Mono;
 
 /** The base of the tests of the tools: a database, a pool, and a check that each test leaves no transaction open. */
 abstract class ToolScenarios {
-    static final FencingGuardOptions HASTY =
-            FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(10));
+    
 
     /** Timeouts that are too long to end a wait in these tests. */
-    static final FencingGuardOptions PATIENT =
-            FencingGuardOptions.defaults().replyTimeout(Duration.ofMinutes(2)).lockTimeout(Duration.ofMinutes(1));
+    static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .replyTimeout(PATIENCE.multipliedBy(2))
+            .lockTimeout(PATIENCE)
+            .idleInTransactionTimeout(PATIENCE);
+
+    static final FencingGuardOptions HASTY = PATIENT.lockTimeout(Duration.ofMillis(100));
 
     final ToolDatabase database;
     final ConnectionPool pool;

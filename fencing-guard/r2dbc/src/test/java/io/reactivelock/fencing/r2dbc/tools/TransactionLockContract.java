@@ -17,7 +17,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 abstract class TransactionLockContract extends ToolScenarios {
-    final TransactionLock locks = TransactionLock.create(pool);
+    final TransactionLock locks = TransactionLock.create(pool, PATIENT);
 
     TransactionLockContract(ToolDatabase database) {
         super(database);
@@ -39,7 +39,7 @@ abstract class TransactionLockContract extends ToolScenarios {
     void locksSeveralNamesInAnyOrderInSerializableSessions() { // T1, T5
         insertAccount();
         ConnectionPool serializable = Database.pool(database.serializable(), 4);
-        TransactionLock strict = TransactionLock.create(serializable);
+        TransactionLock strict = TransactionLock.create(serializable, PATIENT);
         String other = name + ":other";
 
         Flux.range(0, 100)
@@ -92,8 +92,7 @@ abstract class TransactionLockContract extends ToolScenarios {
         Connection holder = begin();
         locks.lock(holder, name).block(PATIENCE);
         AtomicBoolean worked = new AtomicBoolean();
-        Disposable waiting = TransactionLock.create(pool, PATIENT)
-                .withLock(name, it -> Mono.fromRunnable(() -> worked.set(true)))
+        Disposable waiting = locks.withLock(name, it -> Mono.fromRunnable(() -> worked.set(true)))
                 .subscribe();
         awaitWaiting(1);
 

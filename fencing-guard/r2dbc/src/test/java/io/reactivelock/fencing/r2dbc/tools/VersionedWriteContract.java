@@ -13,7 +13,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 abstract class VersionedWriteContract extends ToolScenarios {
-    final VersionedWrite writes = VersionedWrite.create(pool);
+    final VersionedWrite writes = VersionedWrite.create(pool, PATIENT);
 
     VersionedWriteContract(ToolDatabase database) {
         super(database);

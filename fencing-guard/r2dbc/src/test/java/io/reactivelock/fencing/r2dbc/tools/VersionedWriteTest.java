@@ -4,6 +4,7 @@ import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -14,6 +15,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 @Tag("full")
+@ChangesJvm("the schedulers")
 class VersionedWriteTest extends VersionedWriteContract {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
