@@ -102,7 +102,9 @@ record VertxFencingSubject(
             ClientBuilder<Pool> builder,
             Supplier<Future<? extends SqlConnection>> connections) {
         String name = UUID.randomUUID().toString();
-        Pool pool = builder.with(new PoolOptions().setMaxSize(size).setName(name).setConnectionTimeout((int) PATIENCE.toSeconds()))
+        Pool pool = builder.with(
+                        new PoolOptions().setMaxSize(size).setName(name).setConnectionTimeout((int)
+                                PATIENCE.toSeconds()))
                 .using(metrics.vertx())
                 .build();
         return new VertxFencingSubject(

@@ -107,8 +107,8 @@ class PostgresDataSourceTest extends DataSourceContract {
     @Tag("full")
     void endsAnEarlierHolderThatHasStoppedInARequest() throws SQLException { // E13
         guard.advance(resource, Database.token(1)).block(PATIENCE);
-        JdbcFencingGuard hasty =
-                JdbcFencingGuard.create(pool, FencingGuardOptions.defaults().replyTimeout(PATIENCE).lockTimeout(Duration.ofMillis(200)));
+        JdbcFencingGuard hasty = JdbcFencingGuard.create(
+                pool, FencingGuardOptions.defaults().replyTimeout(PATIENCE).lockTimeout(Duration.ofMillis(200)));
         Lease lease = locks.acquire(request).block(PATIENCE);
         try (Connection earlier = Driver.POSTGRESQL
                         .connections(database, database.host(), database.port(), Map.of())
@@ -190,18 +190,20 @@ class PostgresDataSourceTest extends DataSourceContract {
     void tellsASlowStatementFromADeadConnectionBehindAPooler() throws SQLException { // G13
         try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), schema(), "transaction");
                 TcpProxy proxy = TcpProxy.to("127.0.0.1", bouncer.port())) {
-            DataSource pooled = JdbcFencingGuard.create(new DriverManagerDataSource(
-                            "jdbc:postgresql://127.0.0.1:" + proxy.port() + "/"
-                                    + SERVER.server().database() + "?prepareThreshold=0",
-                            SERVER.server().username(),
-                            SERVER.server().password()))
+            DataSource pooled = JdbcFencingGuard.create(
+                            new DriverManagerDataSource(
+                                    "jdbc:postgresql://127.0.0.1:" + proxy.port() + "/"
+                                            + SERVER.server().database() + "?prepareThreshold=0",
+                                    SERVER.server().username(),
+                                    SERVER.server().password()),
+                            FencingGuardOptions.defaults().silenceLimit(Duration.ofSeconds(15)))
                     .dataSource();
 
             blocking.runWithLock(request, lease -> {
                 try (Connection connection = pooled.getConnection();
                         Statement statement = connection.createStatement()) {
                     connection.setAutoCommit(false);
-                    statement.execute(database.sleep(9));
+                    statement.execute(database.sleep(19));
                     proxy.connections().forEach(TcpFaults::swallowRequests);
 
                     assertThatThrownBy(() -> add(connection))

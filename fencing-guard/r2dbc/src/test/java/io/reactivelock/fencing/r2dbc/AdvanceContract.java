@@ -124,8 +124,7 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
     @Test
     void endsTheTransactionOfAnIdleHolder() { // E13
 
-        GuardSubject brief =
-                guard.with(PATIENT.idleInTransactionTimeout(Duration.ofMillis(100)));
+        GuardSubject brief = guard.with(PATIENT.idleInTransactionTimeout(Duration.ofMillis(100)));
         await(guard.advance(resource, first));
         GuardSession paused = begin(READ_COMMITTED);
         // a slow machine can outlast the timeout before the insert
@@ -247,7 +246,8 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
             await(subject.advance(resource, own));
             GuardSession open = begin(subject, READ_COMMITTED);
 
-            await(subject.with(PATIENT.idleInTransactionTimeout(Duration.ofMinutes(10))).check(open, resource, own));
+            await(subject.with(PATIENT.idleInTransactionTimeout(Duration.ofMinutes(10)))
+                    .check(open, resource, own));
 
             String idle = "SELECT setting::bigint FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
             assertThat(await(open.number(idle))).isEqualTo(expectedMillis);

@@ -49,7 +49,6 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
     void locksNoOtherFenceWhileItWaitsForOne() { // E1, E15
         await(guard.advance(Map.of(a, first, b, first, c, first)));
         GuardSession open = checked(b, first);
-        
 
         Mono<Void> waiting = start(guard.advance(Map.of(a, second, b, second, c, second)));
         database.awaitBlocked("fencing_guard_advance", 1);

@@ -48,7 +48,9 @@ public final class Database implements GuardDatabase {
 
     public static Database create(PostgresServer server) {
         Database database = empty(server);
-        R2dbcFencingGuard.create(database.direct(database.schema), GuardContract.PATIENT).createSchema().block(PATIENCE);
+        R2dbcFencingGuard.create(database.direct(database.schema), GuardContract.PATIENT)
+                .createSchema()
+                .block(PATIENCE);
         // seq grows under the row lock of balance, so the log has the order of the writes
         database.execute(
                 "CREATE TABLE balance (resource text PRIMARY KEY, seq bigint NOT NULL, amount bigint NOT NULL)");
@@ -211,7 +213,8 @@ public final class Database implements GuardDatabase {
     /** Counts the sessions that wait for a lock in a statement that contains this text. */
     @Override
     public long blocked(String statement) {
-        return number(otherSessions("wait_event_type = 'Lock' AND state = 'active' AND query LIKE '%" + statement + "%'"));
+        return number(
+                otherSessions("wait_event_type = 'Lock' AND state = 'active' AND query LIKE '%" + statement + "%'"));
     }
 
     @Override

@@ -191,7 +191,9 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         String sum = "SELECT sum(seq) FROM log WHERE resource = '" + resource + "'";
         long session = sessionOf(guard);
         await(guard.update(resource, first, addOne(), resource));
-        Mono<Long> silent = guard.with(HASTY.replyTimeout(Duration.ofSeconds(5))).update(resource, first, addOne(), resource).cache();
+        Mono<Long> silent = guard.with(HASTY.replyTimeout(Duration.ofSeconds(5)))
+                .update(resource, first, addOne(), resource)
+                .cache();
 
         withholdLastReply(proxy, () -> start(silent), () -> database.number(sum) == 2);
 
@@ -271,7 +273,8 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
             // The driver reads the server's error long before it sees the connection close.
             proxy.drainRepliesSlowly(1024, Duration.ofMillis(500));
             database.kill(session);
-            // The guard repeats the advance on a new connection. That attempt fails too, and the first may have counted.
+            // The guard repeats the advance on a new connection. That attempt fails too, and the first may have
+            // counted.
             String repeat = "FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND application_name = '"
                     + database.schema() + "' AND pid <> " + session;
             database.await("SELECT count(*) " + repeat, 1);

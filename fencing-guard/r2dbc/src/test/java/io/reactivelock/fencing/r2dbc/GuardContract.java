@@ -42,7 +42,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
     static final String SERIALISATION_FAILURE = "40001";
     static final String READ_COMMITTED = "READ COMMITTED";
     static final String DELETE_NONE = "DELETE FROM log WHERE false";
-    
+
     /** The options of every guard that a test opens. A test shortens only the timeout that it is about. */
     static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
             .replyTimeout(PATIENCE.multipliedBy(2))
@@ -96,7 +96,8 @@ public abstract class GuardContract<D extends GuardDatabase> {
     }
 
     protected final GuardSubject opened(D other, String host, int port, int connections, Map<String, String> settings) {
-        GuardSubject subject = pair.driver().open(other, host, port, connections, settings).with(PATIENT);
+        GuardSubject subject =
+                pair.driver().open(other, host, port, connections, settings).with(PATIENT);
         subjects.add(subject);
         return subject;
     }

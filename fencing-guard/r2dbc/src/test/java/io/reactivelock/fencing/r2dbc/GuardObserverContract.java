@@ -90,8 +90,7 @@ public abstract class GuardObserverContract<D extends GuardDatabase> extends Gua
     void reportsAnUnknownOutcome() { // E9
         await(guard.advance(resource, first));
         TcpProxy proxy = proxy();
-        GuardSubject behind = behind(proxy, 1)
-                .with(observed);
+        GuardSubject behind = behind(proxy, 1).with(observed);
 
         failure(behind.write(
                 resource,

@@ -114,7 +114,7 @@ public abstract class HandleContract<D extends GuardDatabase> extends GuardContr
     }
 
     private <T> Mono<T> run(Call call, Function<GuardSession, Mono<T>> work) {
-        
+
         return switch (call) {
             case WRITE -> single.write(resource, first, work);
             case WRITE_ONCE -> single.writeOnce(resource, first, "id", work);

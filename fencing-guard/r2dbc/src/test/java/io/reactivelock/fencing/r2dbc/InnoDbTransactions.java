@@ -34,8 +34,10 @@ final class InnoDbTransactions {
 
     /** Counts the transactions in the root's database whose state starts with this text. */
     static long count(MySqlDatabase root, String state) {
-        return BY_SERVER.computeIfAbsent(root.host() + ":" + root.port(), server -> new InnoDbTransactions())
-                .current(root).stream()
+        return BY_SERVER
+                .computeIfAbsent(root.host() + ":" + root.port(), server -> new InnoDbTransactions())
+                .current(root)
+                .stream()
                 .filter(each -> each.startsWith(root.name() + " " + state))
                 .count();
     }

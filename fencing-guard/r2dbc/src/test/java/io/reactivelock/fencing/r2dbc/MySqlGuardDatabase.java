@@ -24,7 +24,6 @@ import reactor.core.publisher.Mono;
 public record MySqlGuardDatabase(
         MySqlServer server, MySqlDatabase user, MySqlDatabase root, Function<MySqlDatabase, String> url)
         implements GuardDatabase {
-    
 
     public static MySqlGuardDatabase create(MySqlServer server, Function<MySqlDatabase, String> url) {
         return empty(server, url).prepared();
@@ -69,7 +68,8 @@ public record MySqlGuardDatabase(
 
     /** Returns the same database for a user without the rights to create and drop. */
     MySqlGuardDatabase limited() {
-        return new MySqlGuardDatabase(server, server.direct().newUser(user, "SELECT, INSERT, UPDATE, EXECUTE"), root, url);
+        return new MySqlGuardDatabase(
+                server, server.direct().newUser(user, "SELECT, INSERT, UPDATE, EXECUTE"), root, url);
     }
 
     /** Returns the statements that prepare a new session. Its timeouts differ from every default. */
@@ -209,6 +209,4 @@ public record MySqlGuardDatabase(
     public void awaitNoStatement() {
         await("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE DB = DATABASE() AND INFO IS NOT NULL", 1);
     }
-
-    
 }

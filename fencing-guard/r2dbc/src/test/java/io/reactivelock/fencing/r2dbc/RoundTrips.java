@@ -15,7 +15,7 @@ public record RoundTrips(TcpProxy proxy) {
 
     /**
      * Warms up, and returns the fewest round trips of up to ten tries. Stops at a try that needs at most
-     * {@code enough}. 
+     * {@code enough}.
      */
     public int fewest(int enough, Supplier<Mono<?>> call) {
         await(call.get());

@@ -131,7 +131,9 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
             GuardSubject far = behind(proxy, 1).with(SHORT_WAIT);
             await(far.advance(rows, "7", first));
             await(far.update(rows, "7", first, add, 1));
-            Mono<Long> silent = far.with(SHORT_WAIT.replyTimeout(Duration.ofSeconds(5))).update(rows, "7", first, add, 1).cache();
+            Mono<Long> silent = far.with(SHORT_WAIT.replyTimeout(Duration.ofSeconds(5)))
+                    .update(rows, "7", first, add, 1)
+                    .cache();
 
             withholdLastReply(
                     proxy, () -> start(silent), () -> database.number("SELECT sum(units) FROM " + table) == 2);

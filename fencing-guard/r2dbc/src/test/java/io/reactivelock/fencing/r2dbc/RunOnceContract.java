@@ -133,7 +133,7 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
 
     @Test
     void reportsARunningAttemptAndLetsOneWaiterTakeOverFromAFailure() { // T3, T6, T10
-        
+
         Sinks.Empty<Void> end = Sinks.empty();
         open(work -> once.remember("id", work), end);
 
@@ -142,9 +142,8 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
                     assertThat(e.kind()).isEqualTo(Kind.TRANSIENT);
                     assertThat(e.isStillRunning()).isTrue();
                 });
-        Mono<List<String>> retries = start(Flux.range(0, 4)
-                .flatMap(i -> once.remember("id", this::work))
-                .collectList());
+        Mono<List<String>> retries = start(
+                Flux.range(0, 4).flatMap(i -> once.remember("id", this::work)).collectList());
         database.awaitBlocked("", 4);
         end.tryEmitError(new IllegalStateException("declined"));
 
@@ -156,10 +155,8 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
     void doesNotLimitTheWorkByTheWaitForAnId() { // T10
         GuardSession holding = begin(READ_COMMITTED);
         await(insert(holding, "contended"));
-        Mono<Void> waiting = start(guard
-                .once(resource)
-                .maxWait(Duration.ofMillis(1))
-                .run("id", it -> insert(it, "contended")));
+        Mono<Void> waiting =
+                start(guard.once(resource).maxWait(Duration.ofMillis(1)).run("id", it -> insert(it, "contended")));
         database.awaitBlocked("INSERT INTO log", 1);
 
         await(holding.rollback());

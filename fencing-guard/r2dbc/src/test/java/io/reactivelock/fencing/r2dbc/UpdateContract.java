@@ -81,8 +81,8 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
         database.execute("INSERT INTO balance VALUES ('" + resource + "', 0, 0)");
         GuardSession other = begin(READ_COMMITTED);
         await(other.run("SELECT 1 FROM balance WHERE resource = '" + resource + "' FOR UPDATE"));
-        Mono<Long> update = start(guard
-                .update(resource, first, "UPDATE balance SET amount = 1 WHERE resource = $1", resource));
+        Mono<Long> update =
+                start(guard.update(resource, first, "UPDATE balance SET amount = 1 WHERE resource = $1", resource));
         database.awaitBlocked("UPDATE balance", 1);
         Mono<Void> advance = start(guard.advance(resource, second));
         database.awaitBlocked("", 2);

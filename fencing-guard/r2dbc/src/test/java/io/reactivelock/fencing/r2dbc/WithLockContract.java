@@ -152,8 +152,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
     @ValueSource(booleans = {false, true})
     void endsTheTransactionOfAPausedHolderWithItsLease(boolean transactionOfItsOwn) { // E13
         try (TcpProxy proxy = proxy()) {
-            GuardSubject pausing =
-                    behind(proxy, 2).with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
+            GuardSubject pausing = behind(proxy, 2).with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
             Sinks.Empty<Void> paused = Sinks.empty();
             Mono<Void> pause = Mono.fromRunnable(() -> {
                         proxy.holdRequests();
@@ -165,16 +164,18 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
             await(pausing.highestToken(name)); // a holder waits for a connection only for the time of its lease
             LockClient stopped = withoutExpiry(backend);
             // the server's timer can fire before the insert
-            Function<GuardSession, Mono<Void>> work = it -> insert(it).onErrorComplete().then(pause);
-            Disposable holder = pausing.withLock(stopped,
+            Function<GuardSession, Mono<Void>> work =
+                    it -> insert(it).onErrorComplete().then(pause);
+            Disposable holder = pausing.withLock(
+                            stopped,
                             request.leaseTime(Duration.ofSeconds(3)),
                             token -> transactionOfItsOwn
-                                    ? pausing.check(own, name, token).then(work.apply(own)) : pausing.write(name, token, work))
+                                    ? pausing.check(own, name, token).then(work.apply(own))
+                                    : pausing.write(name, token, work))
                     .subscribe(never -> {}, paused::tryEmitError);
             await(paused.asMono());
 
-            await(guard
-                    .advance(name, Database.token(1_000)));
+            await(guard.advance(name, Database.token(1_000)));
             holder.dispose();
             proxy.heal();
             if (transactionOfItsOwn) {
@@ -204,8 +205,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
         @ValueSource(booleans = {false, true})
         void keepsTheTransactionOfAHolderThatRenews(boolean transactionOfItsOwn) { // E13
             GuardSession own = begin(READ_COMMITTED);
-            GuardSubject patient =
-                    guard.with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
+            GuardSubject patient = guard.with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
 
             await(patient.withLock(
                     locks,

@@ -112,15 +112,14 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
     @Test
     void commitsNothingAfterTheIdleTimeout() { // E9, E13
         await(guard.advance(resource, first));
-        GuardSubject impatient =
-                guard.with(PATIENT.idleInTransactionTimeout(Duration.ofSeconds(1)));
+        GuardSubject impatient = guard.with(PATIENT.idleInTransactionTimeout(Duration.ofSeconds(1)));
 
         Outcome.of(impatient.write(
                         resource,
                         first,
                         connection -> insert(connection, "idle")
-.onErrorComplete() // the timeout can pass before the insert
-.then(blocking(database::awaitIdle))))
+                                .onErrorComplete() // the timeout can pass before the insert
+                                .then(blocking(database::awaitIdle))))
                 // The outcome is unknown if the connection is reset before the driver reads the server's error.
                 .expectErrorSatisfies(
                         e -> assertThat(((FencingGuardException) e).kind()).isIn(Kind.TRANSIENT, Kind.UNKNOWN))
@@ -298,12 +297,11 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
         void reportsAnIdleTransactionAsTransientIfItsEndIsKnown() { // E5, E13
             await(guard.advance(resource, first));
             GuardSubject idle = guard.with(SHORT_WAIT.idleInTransactionTimeout(Duration.ofSeconds(1)));
-            Mono<FencingToken> overtake =
-                    guard.advance(resource, second).then(guard.highestToken(resource));
-            Function<GuardSession, Mono<Void>> work =
-                    it -> insert(it)
-.onErrorComplete() // the timeout can pass before the insert
-.then(Mono.defer(() -> start(overtake))).then(untilCloseShows(it));
+            Mono<FencingToken> overtake = guard.advance(resource, second).then(guard.highestToken(resource));
+            Function<GuardSession, Mono<Void>> work = it -> insert(it)
+                    .onErrorComplete() // the timeout can pass before the insert
+                    .then(Mono.defer(() -> start(overtake)))
+                    .then(untilCloseShows(it));
 
             assertFails(idle.write(resource, first, work), Kind.TRANSIENT, "before the commit");
             assertThat(written()).isZero();

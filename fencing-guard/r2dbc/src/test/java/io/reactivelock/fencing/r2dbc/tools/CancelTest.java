@@ -26,12 +26,14 @@ class CancelTest extends CancelContract {
     void closesASessionWithAnUndeliveredCancelRequest() { // T4, G7
         long pid = Mono.usingWhen(
                         one.create(),
-                        it -> Database.query(it, "SELECT pg_backend_pid()::bigint").single(),
+                        it -> Database.query(it, "SELECT pg_backend_pid()::bigint")
+                                .single(),
                         Connection::close)
                 .blockOptional(PATIENCE)
                 .orElseThrow();
         TransactionLock hasty = TransactionLock.create(one, HASTY.replyTimeout(Duration.ofSeconds(5)));
-        Disposable working = hasty.withLock(name, it -> Database.run(it, database.sleep(600))).subscribe();
+        Disposable working = hasty.withLock(name, it -> Database.run(it, database.sleep(600)))
+                .subscribe();
         database.await("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND pid = " + pid, 1);
         proxy.holdRequests();
         proxy.connections().get(0).releaseRequests();
@@ -44,7 +46,6 @@ class CancelTest extends CancelContract {
         database.execute("SELECT pg_cancel_backend(" + pid + ")");
         database.await("SELECT count(*) FROM pg_stat_activity WHERE pid = " + pid, 0);
         proxy.heal();
-        
 
         assertThat(locks.withLock(name, it -> Mono.just("next")).block(PATIENCE))
                 .isEqualTo("next");

@@ -100,8 +100,8 @@ abstract class RowLockContract extends ToolScenarios {
         insertAccount();
         Connection holder = begin();
         lock(holder, select).block(PATIENCE);
-        Disposable waiting = withAccount(rows, select, (it, amount) -> set(it, 7))
-                .subscribe();
+        Disposable waiting =
+                withAccount(rows, select, (it, amount) -> set(it, 7)).subscribe();
         awaitWaiting(1);
 
         waiting.dispose();

@@ -22,7 +22,6 @@ import reactor.core.publisher.Mono;
 
 /** The base of the tests of the tools: a database, a pool, and a check that each test leaves no transaction open. */
 abstract class ToolScenarios {
-    
 
     /** Timeouts that are too long to end a wait in these tests. */
     static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
