@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.internal.Repeats;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -11,7 +12,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Flux;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -60,8 +60,8 @@ final class StatementCancel {
     }
 
     private void start() {
-        Flux.interval(Duration.ZERO, INTERVAL)
-                .onBackpressureDrop()
+        Repeats.after(INTERVAL)
+                .startWith(0L)
                 .concatMap(tick -> JdbcCalls.on(JdbcCalls.THREADS, this::send), 0)
                 .takeWhile(Boolean::booleanValue)
                 .subscribe(

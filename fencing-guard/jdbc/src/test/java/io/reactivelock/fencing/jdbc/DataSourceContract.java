@@ -730,6 +730,29 @@ abstract class DataSourceContract {
         }
     }
 
+    @Test
+    @Tag("nightly")
+    void aSlowStatementCostsNoFurtherRoundTrip() { // G13, W4
+        TcpProxy proxy = useProxy();
+        int quick = roundTrips(proxy, 0, () -> addAndSleep(0));
+
+        assertThat(roundTrips(proxy, quick, () -> addAndSleep(0.7))).isLessThanOrEqualTo(quick);
+    }
+
+    private void addAndSleep(double seconds) {
+        try (Connection connection = fenced.getConnection();
+                Statement statement = connection.createStatement()) {
+            blocking.runWithLock(request, lease -> {
+                connection.setAutoCommit(false);
+                add(connection);
+                statement.execute(database.sleep(seconds));
+                connection.commit();
+            });
+        } catch (SQLException e) {
+            throw new AssertionError(e);
+        }
+    }
+
     private static int roundTrips(TcpProxy proxy, int enough, Runnable call) {
         return new RoundTrips(proxy)
                 .fewest(enough, () -> Mono.fromRunnable(call).subscribeOn(Schedulers.boundedElastic()));

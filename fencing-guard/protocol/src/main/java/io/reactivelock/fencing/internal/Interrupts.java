@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.sql.internal.Lender;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.util.Logger;
@@ -31,8 +30,7 @@ final class Interrupts {
 
     synchronized void start() {
         if (requests == null && !hasEnded) {
-            requests = Flux.interval(INTERVAL)
-                    .onBackpressureDrop()
+            requests = Repeats.after(INTERVAL)
                     .takeUntilOther(ended.asMono())
                     .concatMap(tick -> sendOne(), 0)
                     .then()

@@ -1,0 +1,31 @@
+package io.reactivelock.fencing.internal;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+import reactor.test.StepVerifier;
+
+class RepeatsTest {
+
+    @Test
+    void repeatsQuicklyAtFirstAndRarelyLater() { // T4, G13
+        StepVerifier.withVirtualTime(() -> Repeats.after(Duration.ofMillis(50)).take(Duration.ofSeconds(30)))
+                .thenAwait(Duration.ofMillis(150))
+                .expectNextCount(3)
+                .thenAwait(Duration.ofSeconds(30))
+                .expectNextCount(21)
+                .expectComplete()
+                .verify(Duration.ofMinutes(2));
+    }
+
+    @Test
+    void waitsForARequestThatTakesLongerThanItsPause() { // T4
+        StepVerifier.withVirtualTime(() -> Repeats.after(Duration.ofMillis(50))
+                        .concatMap(due -> Mono.delay(Duration.ofSeconds(1)), 0)
+                        .take(5))
+                .thenAwait(Duration.ofSeconds(6))
+                .expectNextCount(5)
+                .expectComplete()
+                .verify(Duration.ofMinutes(2));
+    }
+}
