@@ -22,6 +22,7 @@ import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.GuardDatabase;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.RoundTrips;
+import io.reactivelock.fencing.r2dbc.SpareDatabases;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.TcpFaults;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -64,9 +65,12 @@ import reactor.core.scheduler.Schedulers;
 abstract class DataSourceContract {
     private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
             .replyTimeout(PATIENCE.multipliedBy(2))
-            .lockTimeout(PATIENCE);
+            .lockTimeout(PATIENCE)
+            .idleInTransactionTimeout(PATIENCE);
 
     final GuardDatabase database;
+
+    private final GuardDatabase shared;
     final String resource = Database.resource();
     final LockRequest request = LockRequest.of(resource).leaseTime(Duration.ofHours(1));
     final InMemoryLockBackend store = InMemoryLockBackend.create();
@@ -81,8 +85,9 @@ abstract class DataSourceContract {
     JdbcFencingGuard guard;
     DataSource fenced;
 
-    DataSourceContract(GuardDatabase database, Driver driver) {
-        this.database = database;
+    DataSourceContract(GuardDatabase shared, Driver driver) {
+        this.shared = shared;
+        this.database = SpareDatabases.borrow(shared);
         this.driver = driver;
     }
 
@@ -115,6 +120,7 @@ abstract class DataSourceContract {
         }
         locks.close().block(PATIENCE);
         assertThat(Thread.interrupted()).isFalse();
+        SpareDatabases.giveBack(shared, database);
     }
 
     void use(String host, int port, int size, boolean autoCommit) {
