@@ -25,7 +25,7 @@ final class Questions {
 
     private static final Duration BETWEEN_LOGINS = Duration.ofSeconds(10);
 
-    /** The time of the last login for each pool. The map is static, because several guards and tools can share a pool. */
+    /** The time of the last login for each pool. The map is static, because guards and tools can share a pool. */
     private static final Map<Object, Long> LAST_LOGINS = new WeakHashMap<>();
 
     private final ProbeSource<?> pool;

@@ -93,7 +93,7 @@ final class Silence {
         }
     }
 
-    /** Takes the keep-alive back, because a later borrower without a lock must survive the outages that it did before. */
+    /** Takes the keep-alive back, so that it cannot fail a later borrower without a lock in an outage. */
     void restoreSocket() {
         restore.run();
     }

@@ -118,10 +118,6 @@ public final class Waits {
         return isGivenUp;
     }
 
-    boolean isUnreachable() {
-        return isGivenUp;
-    }
-
     /** The calls are asked outside the monitor, because they read the state of drivers and threads. */
     Glance glance() {
         List<Wait> calls;
@@ -155,8 +151,8 @@ public final class Waits {
     }
 
     /**
-     * Fails the calls and returns true, unless one has ended since a glance. The monitor keeps a call from ending during
-     * the cut, because its connection could otherwise serve another borrower by then.
+     * Fails the calls and returns true, unless one has ended since a glance. The monitor keeps a call from ending
+     * during the cut, because its connection could otherwise serve another borrower by then.
      */
     boolean giveUp(Glance since) {
         synchronized (this) {

@@ -24,7 +24,8 @@ import reactor.core.publisher.Sinks;
 
 /**
  * Connections behind a relay that acknowledges and swallows bytes. TCP proves nothing there, and the reply timeout is
- * longer than the patience of these tests, so only the silence limit can end a call. The network benchmark drops packets.
+ * longer than the patience of these tests, so only the silence limit can end a call.
+ * The network benchmark drops real packets.
  */
 @Tag("nightly")
 @Tag("undelayed") // these tests have a proxy of their own, and count its connections

@@ -2,7 +2,9 @@ package io.reactivelock.sql.internal;
 
 import java.net.SocketOption;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import jdk.net.ExtendedSocketOptions;
+import reactor.util.Loggers;
 
 /**
  * The settings with which TCP fails a connection 30 s after the last packet of its peer. The idle time comes last,
@@ -12,6 +14,8 @@ enum KeepAliveTime {
     INTERVAL("TCP_KEEPINTVL", 5),
     COUNT("TCP_KEEPCNT", 4),
     IDLE("TCP_KEEPIDLE", 10);
+
+    private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
 
     private final String nativeName;
     private final int value;
@@ -39,6 +43,11 @@ enum KeepAliveTime {
                         case IDLE -> ExtendedSocketOptions.TCP_KEEPIDLE;
                     });
         } catch (NoClassDefFoundError withoutModule) {
+            if (!HAS_WARNED.getAndSet(true)) {
+                Loggers.getLogger(KeepAliveTime.class)
+                        .warn("The Java module jdk.net is missing, so the guard may find a dead connection only at its"
+                                + " silenceLimit. Start Java with --add-modules jdk.net.");
+            }
             return Optional.empty();
         }
     }
