@@ -2,6 +2,7 @@ package io.reactivelock.pgguard;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.vertx.VertxLease;
 import io.vertx.core.Future;
@@ -11,19 +12,53 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.util.context.ContextView;
 
 /** The leases of the guard's running {@code withLock} calls. The guard has no other way to find a token's lease. */
 final class HeldLeases implements Leases {
-    private final Map<Holder, Supplier<Duration>> held = new ConcurrentHashMap<>();
+    private final Map<Holder, Held> held = new ConcurrentHashMap<>();
+
+    /**
+     * @param works the number of running works; a re-entry shares the entry of its outer lease, and can outlive it
+     */
+    private record Held(Supplier<Duration> remaining, Sinks.One<LeaseLostException> loss, int works) {
+
+        @Nullable
+        Held plus(int more) {
+            return works + more == 0 ? null : new Held(remaining, loss, works + more);
+        }
+    }
 
     /** Registers the lease while the work runs. */
     <T> Future<T> during(VertxLease lease, Function<? super VertxLease, ? extends Future<T>> work) {
         Holder holder = lease.token().holder();
-        Supplier<Duration> own = Leases.weakly(lease, VertxLease::remaining);
-        held.putIfAbsent(holder, own); // a re-entry leaves the entry of its outer lease
+        Held own = new Held(Leases.weakly(lease, VertxLease::remaining), Sinks.one(), 1);
+        held.merge(holder, own, (outer, inner) -> outer.plus(1));
         return Future.<T>future(begun -> work.apply(lease).onComplete(begun))
-                .onComplete(done -> held.remove(holder, own));
+                .onComplete(done -> held.computeIfPresent(holder, (same, entry) -> entry.plus(-1)));
+    }
+
+    /**
+     * Stops the writes under a lease, before its call reports the loss. The work itself goes on, because a future cannot
+     * be cancelled, and its commit would follow a caller's read that has found nothing. (B7)
+     */
+    void stopWrites(LeaseLostException lost) {
+        Held entry = held.get(lost.loss().token().holder());
+        if (entry != null) {
+            entry.loss().tryEmitValue(lost);
+        }
+    }
+
+    /** Cancels a write when {@link #stopWrites} names its lease, and starts none afterwards. */
+    <T> Mono<T> untilLost(FencingToken token, Mono<T> write) {
+        Held entry = held.get(token.holder());
+        if (entry == null) {
+            return write;
+        }
+        // The loss comes first, so that a write is not even subscribed to after it.
+        return Mono.firstWithSignal(entry.loss().asMono().flatMap(Mono::error), write);
     }
 
     /** Tells whether the guard's work runs under a lease with this token, which has then advanced. (A17) */
@@ -33,6 +68,7 @@ final class HeldLeases implements Leases {
 
     @Override
     public @Nullable Supplier<Duration> remaining(ContextView context, FencingToken token) {
-        return held.get(token.holder());
+        Held entry = held.get(token.holder());
+        return entry == null ? null : entry.remaining();
     }
 }

@@ -1,6 +1,7 @@
 package io.reactivelock.pgguard;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -272,7 +273,7 @@ public final class VertxFencingGuard {
      */
     public <T> Future<T> write(
             String resource, FencingToken token, Function<? super SqlConnection, ? extends Future<T>> work) {
-        return Futures.start(guard.write(resource, token, null, Futures.work(work)));
+        return Futures.start(leases.untilLost(token, guard.write(resource, token, null, Futures.work(work))));
     }
 
     /**
@@ -297,7 +298,7 @@ public final class VertxFencingGuard {
             Function<? super SqlConnection, ? extends Future<T>> work) {
         Objects.requireNonNull(operation, "operation");
         return Futures.start(
-                guard.<T>write(resource, token, operation, Futures.work(work)).singleOptional());
+                leases.untilLost(token, guard.<T>write(resource, token, operation, Futures.work(work))).singleOptional());
     }
 
     /**
@@ -316,7 +317,7 @@ public final class VertxFencingGuard {
      * @return the number of rows written
      */
     public Future<Long> update(String resource, FencingToken token, String sql, Tuple parameters) {
-        return update(guard.update(resource, token, sql), sql, parameters);
+        return update(guard.update(resource, token, sql), token, sql, parameters);
     }
 
     /**
@@ -358,7 +359,7 @@ public final class VertxFencingGuard {
      * @return the number of rows written, which is 0 if the key has no row
      */
     public Future<Long> update(RowFence rows, String key, FencingToken token, String sql, Tuple parameters) {
-        return update(guard.update(rows, key, token, sql), sql, parameters);
+        return update(guard.update(rows, key, token, sql), token, sql, parameters);
     }
 
     /**
@@ -369,6 +370,10 @@ public final class VertxFencingGuard {
      * {@link FencingGuardOptions#grants()} grants, each with the full wait time, and then fails with
      * {@link StaleTokenException}. See {@link VertxLockClient#withLock} for the result, a lost lease and other
      * failures.
+     *
+     * <p>The work goes on after a loss, but this guard stops its writes before the call fails. An open transaction is
+     * rolled back, and that write and each later one fail with {@link LeaseLostException}. Only a commit that was
+     * already under way can still succeed.
      *
      * @param locks the lock client
      * @param request the lock to acquire
@@ -419,13 +424,13 @@ public final class VertxFencingGuard {
                 GrantRetry.first(request, options),
                 (retry, lease) -> leases.during(
                         lease,
-                        held -> Futures.start(guard.<T>advanceAndWrite(
+                        held -> Futures.start(leases.untilLost(held.token(), guard.<T>advanceAndWrite(
                                 retry,
                                 held.token(),
-                                handle -> held.isValid() ? statements.apply(handle) : Mono.empty()))));
+                                handle -> held.isValid() ? statements.apply(handle) : Mono.empty())))));
     }
 
-    private static Future<Long> update(Update update, String sql, Tuple parameters) {
+    private Future<Long> update(Update update, FencingToken token, String sql, Tuple parameters) {
         int size = Objects.requireNonNull(parameters, "parameters").size();
         if (update.parameters() != size && update.parameters() != Update.UNCOUNTED) {
             throw new IllegalArgumentException("the statement needs " + update.parameters() + " parameters, but got "
@@ -435,12 +440,17 @@ public final class VertxFencingGuard {
         for (int i = 0; i < size; i++) {
             values.add(parameters.getValue(i));
         }
-        return Futures.start(update.run().apply(new Update.Values(values, true)));
+        return Futures.start(leases.untilLost(token, update.run().apply(new Update.Values(values, true))));
     }
 
-    private static <T> Future<T> grant(
+    private <T> Future<T> grant(
             VertxLockClient locks, GrantRetry retry, BiFunction<GrantRetry, VertxLease, Future<T>> work) {
         return locks.<T>withLock(retry.request(), lease -> work.apply(retry, lease))
-                .recover(error -> retry.failed(error, next -> grant(locks, next, work), Future::failedFuture));
+                .recover(error -> {
+                    if (error instanceof LeaseLostException lost) {
+                        leases.stopWrites(lost);
+                    }
+                    return retry.failed(error, next -> grant(locks, next, work), Future::failedFuture);
+                });
     }
 }

@@ -65,7 +65,7 @@ public final class GuardTransaction<C> {
             return new Form(
                     what,
                     open,
-                    transaction -> step.apply(transaction).then(Mono.defer(() -> commit.apply(transaction))));
+                    transaction -> step.apply(transaction).then(transaction.unlessCancelled(commit)));
         }
     }
 
@@ -251,9 +251,14 @@ public final class GuardTransaction<C> {
             return wasLent() && fenced.isUsed()
                     ? fenced.checkBeforeCommit(link.session().connection(), context, resource)
                             .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))
-                            .then(commit)
+                            .then(unlessCancelled(same -> commit))
                     : commit;
         });
+    }
+
+    /** Looks for a cancel again after a step that has waited, because the caller may have heard of a lost lease by then. */
+    private Mono<?> unlessCancelled(Function<GuardTransaction<?>, Mono<?>> commit) {
+        return Mono.defer(() -> link.isCancelled() ? link.unlessCancelled(Mono.never()) : commit.apply(this));
     }
 
     /**
