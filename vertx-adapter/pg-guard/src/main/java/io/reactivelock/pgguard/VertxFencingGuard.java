@@ -297,8 +297,8 @@ public final class VertxFencingGuard {
             String operation,
             Function<? super SqlConnection, ? extends Future<T>> work) {
         Objects.requireNonNull(operation, "operation");
-        return Futures.start(
-                leases.untilLost(token, guard.<T>write(resource, token, operation, Futures.work(work))).singleOptional());
+        return Futures.start(leases.untilLost(token, guard.<T>write(resource, token, operation, Futures.work(work)))
+                .singleOptional());
     }
 
     /**
@@ -424,10 +424,12 @@ public final class VertxFencingGuard {
                 GrantRetry.first(request, options),
                 (retry, lease) -> leases.during(
                         lease,
-                        held -> Futures.start(leases.untilLost(held.token(), guard.<T>advanceAndWrite(
-                                retry,
+                        held -> Futures.start(leases.untilLost(
                                 held.token(),
-                                handle -> held.isValid() ? statements.apply(handle) : Mono.empty())))));
+                                guard.<T>advanceAndWrite(
+                                        retry,
+                                        held.token(),
+                                        handle -> held.isValid() ? statements.apply(handle) : Mono.empty())))));
     }
 
     private Future<Long> update(Update update, FencingToken token, String sql, Tuple parameters) {

@@ -2,8 +2,11 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -24,7 +27,7 @@ public final class Gate {
     private final boolean needsTransaction;
     private final Sinks.Empty<Void> revocation = Sinks.unsafe().empty();
     private final Sinks.Empty<Void> quiet = Sinks.unsafe().empty();
-    private int running;
+    private final List<Request> running = new ArrayList<>(2);
     private volatile boolean isRevoked;
     private volatile boolean hasFailedRequest;
 
@@ -49,6 +52,7 @@ public final class Gate {
     public final class Request {
         private boolean hasEnded;
         private Waits.@Nullable Wait wait;
+        private @Nullable Runnable whenAwaited;
 
         /** Puts this request under the watch until its end. */
         public Request watched(Waits.Wait state) {
@@ -59,11 +63,22 @@ public final class Gate {
             return this;
         }
 
+        /** Runs an action once the gate is revoked, if this request is still running and so delays what follows. */
+        public void whenAwaited(Runnable action) {
+            synchronized (Gate.this) {
+                if (!isRevoked) {
+                    whenAwaited = action;
+                    return;
+                }
+            }
+            action.run();
+        }
+
         /** Records that the driver sends nothing more for this request. Further calls do nothing. */
         public void end() {
             boolean wasLast;
             synchronized (Gate.this) {
-                wasLast = !hasEnded && --running == 0 && isRevoked;
+                wasLast = !hasEnded && running.remove(this) && running.isEmpty() && isRevoked;
                 if (!hasEnded && wait != null) {
                     waits.end(wait);
                 }
@@ -87,15 +102,26 @@ public final class Gate {
         synchronized (this) {
             isLate = isRevoked && (whole == null || whole.hasEnded);
             // after a COMMIT in the work's own SQL, the next statement would commit without a check
-            if (!isLate && (running > 0 || !needsTransaction || session.state() != SqlSession.State.AUTO_COMMIT)) {
-                running++;
-                return new Request();
+            if (!isLate
+                    && (!running.isEmpty() || !needsTransaction || session.state() != SqlSession.State.AUTO_COMMIT)) {
+                return start();
             }
         }
         throw isLate
                 ? late()
                 : misused("the work ended the transaction itself, so its later statements are refused"
                         + "; leave COMMIT and ROLLBACK to the guard");
+    }
+
+    /** Admits a request that would be harmless after the end too, and returns null if that end has come. */
+    public synchronized @Nullable Request admitIfOpen() {
+        return isRevoked ? null : start();
+    }
+
+    private Request start() {
+        Request request = new Request();
+        running.add(request);
+        return request;
     }
 
     /** Returns the waits of this gate's connection. */
@@ -176,7 +202,7 @@ public final class Gate {
 
     /** Tells whether no request is running. */
     public synchronized boolean isIdle() {
-        return running == 0;
+        return running.isEmpty();
     }
 
     public boolean isRevoked() {
@@ -191,11 +217,18 @@ public final class Gate {
     /** Admits no more requests, and tells whether all admitted ones have ended. Otherwise {@link #quiet} follows. */
     boolean revoke() {
         boolean isQuiet;
+        List<Runnable> ofAwaited;
         synchronized (this) {
+            isQuiet = running.isEmpty();
+            ofAwaited = isQuiet || isRevoked
+                    ? List.of()
+                    : running.stream()
+                            .flatMap(request -> Stream.ofNullable(request.whenAwaited))
+                            .toList();
             isRevoked = true;
-            isQuiet = running == 0;
         }
         revocation.tryEmitEmpty();
+        ofAwaited.forEach(Runnable::run);
         return isQuiet;
     }
 

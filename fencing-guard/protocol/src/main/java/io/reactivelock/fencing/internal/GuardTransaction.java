@@ -63,9 +63,7 @@ public final class GuardTransaction<C> {
         /** Adds a step between the work and the commit. */
         public Form beforeCommit(Function<GuardTransaction<?>, Mono<Void>> step) {
             return new Form(
-                    what,
-                    open,
-                    transaction -> step.apply(transaction).then(transaction.unlessCancelled(commit)));
+                    what, open, transaction -> step.apply(transaction).then(transaction.unlessCancelled(commit)));
         }
     }
 

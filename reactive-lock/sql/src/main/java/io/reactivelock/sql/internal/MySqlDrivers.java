@@ -112,6 +112,18 @@ public final class MySqlDrivers {
                 .orElse(-1L);
     }
 
+    /**
+     * Tells whether the driver sends each text of a batch after the reply to the one before it. Only r2dbc-mariadb does,
+     * unless it may join them. If a wrapper hides that option, the batch stays whole, which is just as safe.
+     */
+    public static boolean sendsTextsApart(Connection connection) {
+        Connection bare = PooledConnections.bare(connection);
+        return bare.getClass().getName().startsWith("org.mariadb.r2dbc.")
+                && ofField(bare, "configuration", "allowMultiQueries")
+                        .filter(Boolean.FALSE::equals)
+                        .isPresent();
+    }
+
     /** Tells whether r2dbc-mariadb runs an open transaction again after a lost connection. */
     public static boolean replaysTransactions(ConnectionFactory factory) {
         ConnectionFactory bare = PooledConnections.bare(factory);

@@ -6,6 +6,7 @@ import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.Waits;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
@@ -16,6 +17,9 @@ import reactor.util.context.Context;
 /**
  * A driver's publisher that counts at the gate from its subscription to its end. A cancel waits for the first signal,
  * which proves that the driver has sent the request.
+ *
+ * <p>The end of a transaction waits for this request, whose subscriber may in turn wait for that end, as when it commits
+ * for each row. An application's request then reads ahead of its subscriber, as far as a driver's buffer would reach.
  */
 final class GatedRequest extends Flux<Object> {
     private final Publisher<?> source;
@@ -35,9 +39,16 @@ final class GatedRequest extends Flux<Object> {
             Operators.error(actual, refusal);
             return;
         }
+        if (request == null) {
+            Flux.from(source).subscribe(actual);
+            return;
+        }
         Passage passage = new Passage(actual, request);
         request.watched(passage);
         actual.onSubscribe(passage);
+        if (handle.mayReadAhead()) {
+            request.whenAwaited(passage::readAhead);
+        }
         if (passage.isWithdrawn) {
             request.end();
         } else {
@@ -53,6 +64,7 @@ final class GatedRequest extends Flux<Object> {
         private volatile boolean isDelivering;
         private volatile boolean isWithdrawn;
         private volatile boolean isAnswered;
+        private volatile @Nullable Backlog backlog;
 
         Passage(CoreSubscriber<? super Object> actual, Gate.Request request) {
             this.actual = actual;
@@ -73,6 +85,19 @@ final class GatedRequest extends Flux<Object> {
         public void request(long count) {
             demand.accumulateAndGet(Math.max(0, count), Operators::addCap);
             super.request(count);
+            drainBacklog();
+        }
+
+        void readAhead() {
+            backlog = new Backlog(() -> isWithdrawn || demand.get() > 0, this::emit);
+            super.request(WatchedRequest.HELD_BACK);
+        }
+
+        private void drainBacklog() {
+            Backlog ahead = backlog;
+            if (ahead != null) {
+                ahead.drain();
+            }
         }
 
         @Override
@@ -94,6 +119,15 @@ final class GatedRequest extends Flux<Object> {
 
         @Override
         public void onNext(Object value) {
+            Backlog ahead = backlog;
+            if (ahead == null) {
+                emit(value);
+            } else {
+                ahead.add(value);
+            }
+        }
+
+        private void emit(Object value) {
             demand.decrementAndGet();
             isDelivering = true;
             try {
@@ -119,17 +153,32 @@ final class GatedRequest extends Flux<Object> {
 
         @Override
         public void onError(Throwable error) {
-            end();
-            if (!isWithdrawn) {
-                handle.explain(error).subscribe(actual::onError, actual::onError);
-            }
+            terminate(error);
         }
 
         @Override
         public void onComplete() {
+            terminate(null);
+        }
+
+        private void terminate(@Nullable Throwable failure) {
             end();
-            if (!isWithdrawn) {
+            Backlog ahead = backlog;
+            if (ahead == null) {
+                signalEnd(failure);
+            } else {
+                ahead.endWith(() -> signalEnd(failure));
+            }
+        }
+
+        private void signalEnd(@Nullable Throwable failure) {
+            if (isWithdrawn) {
+                return;
+            }
+            if (failure == null) {
                 actual.onComplete();
+            } else {
+                handle.explain(failure).subscribe(actual::onError, actual::onError);
             }
         }
 
@@ -138,6 +187,7 @@ final class GatedRequest extends Flux<Object> {
             isWithdrawn = true;
             if (isAnswered) {
                 stop();
+                drainBacklog();
             } else {
                 request(1);
             }

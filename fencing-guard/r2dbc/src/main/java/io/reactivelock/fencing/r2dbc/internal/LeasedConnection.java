@@ -1,27 +1,34 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
-import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
 import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.Beginning;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.StatementKind;
 import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Begun;
+import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Health;
+import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Step;
+import io.reactivelock.fencing.r2dbc.internal.R2dbcHandle.Origin;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,39 +45,29 @@ import reactor.util.context.Context;
  * request                                        keeps its turn until
  * ---------------------------------------------  ------------------------------------------------------
  * a statement in a transaction, or a plain read  it has been handed to the driver, so statements pipeline
- * a write in auto-commit, or a text that begins  its results have ended, and the guard has committed or
+ * a write in auto-commit, or a text that begins  the guard has read its results, and has committed or
  * or ends a transaction                          has asked the driver what became of the transaction
+ * several bindings or texts of that kind         {@link Series} passes it on, as the driver would
  * a begin, a commit, a rollback, the close       the reply, even after a cancel
  * </pre>
  *
- * <p>A statement that is subscribed during a commit or a rollback, or after the close, is refused. It belongs to work
- * that has been cancelled, and would otherwise commit by itself.
+ * <p>A write that is subscribed during a rollback is refused, unless a new transaction begins before it. It belongs to
+ * work that has been cancelled, and would otherwise commit by itself. Every request after the close is refused.
+ * {@link ConnectionState} has the states and their transitions.
  */
 final class LeasedConnection {
     private final Connection real;
     private final FencedLeases.Chain<Connection> chain;
     private final SessionNotes notes = new SessionNotes();
     private final TurnQueue turns = new TurnQueue();
-    private final AtomicInteger endings = new AtomicInteger();
+    private final ConnectionState state;
+    private final AtomicInteger rollbacks = new AtomicInteger();
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
     private final Abandonment abandonment = new Abandonment();
     private volatile boolean isClosed;
 
-    // Changed only in a turn
+    /** Changed only in a turn. */
     private volatile ApplicationTransaction<Connection> current;
-    private volatile boolean hasBegun;
-    private volatile boolean hasLeftAutoCommit;
-    private volatile boolean isReadOnly;
-    private volatile boolean isWatching;
-    private volatile boolean isHiding;
-    private volatile boolean staysManual;
-    private volatile boolean isBroken;
-
-    /**
-     * Whether a statement has run into a failed entry. After an error of a cursor, r2dbc-postgresql can give each later
-     * reply to the wrong request, so the pool does not get this connection back.
-     */
-    private volatile boolean isSuspect;
 
     /**
      * @param firstLook the timer of {@link Abandonment}, if the borrower is a framework that can lose the connection
@@ -79,11 +76,13 @@ final class LeasedConnection {
         this.real = real;
         this.chain = chain;
         this.current = chain.on(real, notes);
+        this.state = new ConnectionState(
+                session().pool().isMySql() && !PooledConnections.bare(real).isAutoCommit());
         if (firstLook != null) {
             abandonment.watch(
                     firstLook,
                     chain.tokens().firstKey(),
-                    () -> isWatching || !gate().isIdle(),
+                    () -> state.step() != Step.NONE || !gate().isIdle(),
                     chain::hasEnded,
                     closing);
         }
@@ -124,20 +123,29 @@ final class LeasedConnection {
         return chain.guard().read(earlier, String.valueOf(sql));
     }
 
+    Statement create(String sql) {
+        return real.createStatement(sql);
+    }
+
     boolean isAutoCommit() {
-        return isHiding || PooledConnections.bare(real).isAutoCommit();
+        return state.step() == Step.HIDDEN_TRANSACTION
+                || PooledConnections.bare(real).isAutoCommit();
     }
 
     /** A begin that the guard has refused leaves the driver in auto-commit. */
     private boolean isInTransaction() {
-        return !isAutoCommit() || (hasBegun && gate().failure() != null);
+        return !isAutoCommit() || (state.hasBegun() && gate().failure() != null);
     }
 
     /** Sends a request of a statement, a batch or the connection. */
-    Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement) {
-        return send(owner, request, statement, () -> {
-            Boolean autoCommit = statement.autoCommit();
-            return autoCommit == null ? Mono.empty() : switchAutoCommit(autoCommit);
+    Flux<Object> send(UserRequest request) {
+        return send(request, turns);
+    }
+
+    private Flux<Object> send(UserRequest request, TurnQueue queue) {
+        return send(request, queue, () -> {
+            Boolean autoCommit = request.statement().autoCommit();
+            return autoCommit == null || changesNothing(autoCommit) ? Mono.empty() : switchAutoCommit(autoCommit);
         });
     }
 
@@ -145,18 +153,16 @@ final class LeasedConnection {
     Flux<Object> createSavepoint(String name) {
         Publisher<Void> request = Mono.defer(() -> Mono.from(real.createSavepoint(name)));
         return send(
-                real,
-                request,
-                UserStatement.JOINING,
-                () -> hasBegun && isInTransaction() ? Mono.empty() : beginNow(null));
+                new UserRequest(real, request, UserStatement.JOINING),
+                turns,
+                () -> state.hasBegun() && isInTransaction() ? Mono.empty() : beginNow(null));
     }
 
     /** A driver keeps the level of the open transaction apart from that of its session. */
     Flux<Object> setIsolation(Publisher<?> request) {
         return send(
-                real,
-                request,
-                UserStatement.NONE.then(StatementKind.MODE),
+                new UserRequest(real, request, UserStatement.NONE.then(StatementKind.MODE)),
+                turns,
                 () -> Mono.fromRunnable(() -> {
                     if (isInTransaction()) {
                         current.endThroughDriver();
@@ -164,45 +170,84 @@ final class LeasedConnection {
                 }));
     }
 
-    private Flux<Object> send(Object owner, Publisher<?> request, UserStatement statement, Supplier<Mono<Void>> first) {
-        Mono<Flux<Object>> routed = Mono.create(sink -> new RequestInTurn(sink).start(turns, turn -> {
-            Mono<Void> ready = OptionalSteps.then(usable(), first);
-            return OptionalSteps.then(ready, () -> route(owner, request, statement, turn));
-        }));
-        return unlessEnding(routed).flatMapMany(Function.identity());
+    /** A part that runs in the turn of its series was asked for before any rollback or close that waits for that turn. */
+    private Flux<Object> send(UserRequest request, TurnQueue queue, Supplier<Mono<Void>> first) {
+        Mono<Flux<Object>> routed = Mono.create(sink -> {
+            boolean isBehindRollback = queue == turns && rollbacks.get() > 0;
+            new RequestInTurn(sink).start(queue, turn -> {
+                if (isBehindRollback && request.statement().mayWrite() && !state.hasBegun()) {
+                    throw gate().late();
+                }
+                Mono<Void> ready = OptionalSteps.then(usable(), first);
+                return OptionalSteps.then(ready, () -> route(harmless(request), turn));
+            });
+        });
+        return (queue == turns ? unlessClosed(routed) : routed).flatMapMany(Function.identity());
     }
 
-    private <T> Mono<T> unlessEnding(Mono<T> request) {
+    /** The guard has turned auto-commit off for the transaction, so a text that turns it on would commit unchecked. */
+    private UserRequest harmless(UserRequest request) {
+        if (!Boolean.TRUE.equals(request.statement().autoCommit()) || !changesNothing(true)) {
+            return request;
+        }
+        Statement nothing = create("DO 0");
+        return new UserRequest(nothing, nothing.execute(), UserStatement.NONE);
+    }
+
+    private <T> Mono<T> unlessClosed(Mono<T> request) {
         return Mono.defer(() -> {
             abandonment.noteUse();
-            return endings.get() > 0 ? Mono.error(gate().late()) : request;
+            return isClosed ? Mono.error(gate().late()) : request;
         });
     }
 
+    private boolean isBroken() {
+        return state.health() == Health.BROKEN;
+    }
+
+    /** A request can lose a race with the close after {@link #unlessClosed}, and then has its turn behind it. */
     private Mono<Void> usable() {
-        return isBroken
+        if (isClosed && gate().isRevoked() && !isBroken()) {
+            return Mono.error(gate().late());
+        }
+        return isBroken()
                 ? current.unlessDoomed()
                         .then(Mono.error(() -> FenceErrors.closedBeforeCommit("statement under a lock")))
-                : current.locate();
+                : OptionalSteps.then(learnMode(), current::locate);
+    }
+
+    private Mono<Void> learnMode() {
+        return state.begun() != Begun.UNKNOWN
+                ? Mono.empty()
+                : ofDriver(session().send(Sql.of("SELECT @@autocommit + 0")))
+                        .doOnNext(reply -> state.onMode(
+                                "1".equals(String.valueOf(reply.rows().get(0).get(0)))))
+                        .then();
     }
 
     /** Takes the guard's steps before a statement, and hands its request over. */
-    private Mono<Void> route(Object owner, Publisher<?> request, UserStatement statement, RequestInTurn turn) {
+    private Mono<Void> route(UserRequest request, RequestInTurn turn) {
         ApplicationTransaction<Connection> transaction = current;
+        UserStatement statement = request.statement();
         boolean isAlone = !isInTransaction();
         transaction.requireCheckable(statement, isAlone);
         if (transaction.watches(statement, isAlone)) {
-            WatchedRequest.Steps steps = body -> turn.keepingTurn(watched(statement, body));
+            WatchedRequest.Steps steps = (body, isCancelled) -> watched(statement, body, isCancelled);
             return turn.handOver(
-                    owner instanceof Statement || owner instanceof Batch
-                            ? WatchedRequest.results(this, steps, owner, request, statement)
-                            : WatchedRequest.values(this, steps, owner, request, statement));
+                    request.parts().isEmpty()
+                            ? WatchedRequest.run(session(), turn, steps, request, isAlone)
+                            : Series.run(request.parts(), Driver.of(session()), turn, turns, this::send));
         }
-        Flux<Object> gated =
-                R2dbcHandle.gated(owner, request, transaction.gate(), session(), statement.has(StatementKind.SERIES));
+        Flux<Object> gated = R2dbcHandle.gated(
+                request.owner(),
+                request.publisher(),
+                transaction.gate(),
+                session(),
+                request.isBound() && !session().pool().isMySql() ? Origin.APPLICATION_WHEN_READ : Origin.APPLICATION,
+                !request.parts().isEmpty());
         Mono<Void> before = isAlone
                 ? transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty())
-                : transaction.before(statement, isReadOnly);
+                : transaction.before(statement, state.isReadOnly());
         return OptionalSteps.then(before, () -> {
             notes.sending(statement);
             return turn.handOver(gated);
@@ -210,38 +255,56 @@ final class LeasedConnection {
     }
 
     /** Runs a statement between the guard's steps. In auto-commit, it gets a transaction of its own. */
-    private Mono<Void> watched(UserStatement statement, Function<Gate, Mono<Void>> body) {
+    private Mono<Boolean> watched(
+            UserStatement statement, Function<Gate, Mono<Void>> body, BooleanSupplier isCancelled) {
         boolean isAlone = !isInTransaction();
         ApplicationTransaction<Connection> transaction = isAlone ? chain.on(real, notes) : current;
         Gate gate = transaction.newGate(statement);
-        isWatching = true;
-        isHiding = isAlone;
+        state.onWatched(isAlone);
         Mono<Void> before = isAlone
-                ? transaction
-                        .locate()
-                        .then(Mono.defer(() -> transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty())))
-                        .onErrorResume(e -> transaction
-                                .rollBack(Mono.empty())
-                                .onErrorComplete()
-                                .then(Mono.error(e)))
+                ? orRollBack(
+                        transaction,
+                        transaction
+                                .locate()
+                                .then(Mono.defer(
+                                        () -> transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty()))))
                 : transaction
-                        .before(statement, isReadOnly)
+                        .before(statement, state.isReadOnly())
                         .then(statement.ends() ? Mono.defer(transaction::renewGate) : Mono.empty());
+        // A lost lease cancels its work and is reported at once, so the guard must not commit behind that report.
+        Mono<Void> unlessLost =
+                Mono.defer(() -> isAlone && isCancelled.getAsBoolean() && !transaction.mayCommit(statement)
+                        ? orRollBack(transaction, failIfLost())
+                        : Mono.empty());
         Mono<Void> after = gate.close()
+                .then(unlessLost)
                 .then(Mono.defer(() -> transaction.after(statement, gate.hasFailedRequest())))
                 .onErrorResume(e -> follow(transaction, false).then(Mono.error(e)))
                 .flatMap(staysOpen -> follow(transaction, staysOpen));
         return before.then(Mono.defer(() -> {
                     notes.sending(statement);
                     return body.apply(gate)
-                            .onErrorResume(e -> after.onErrorComplete().then(Mono.error(e)))
+                            .onErrorResume(e -> {
+                                gate.noteFailedRequest();
+                                return after.onErrorComplete().then(Mono.error(e));
+                            })
                             .then(after);
                 }))
-                .doOnTerminate(() -> {
-                    isBroken |= transaction.isUnusable();
-                    isHiding = false;
-                    isWatching = false;
-                });
+                .doOnTerminate(() -> state.onStepEnded(transaction.isUnusable()))
+                .then(Mono.fromSupplier(() -> !transaction.isUnusable()));
+    }
+
+    private static Mono<Void> orRollBack(ApplicationTransaction<Connection> transaction, Mono<Void> step) {
+        return step.onErrorResume(
+                e -> transaction.rollBack(Mono.empty()).onErrorComplete().then(Mono.error(e)));
+    }
+
+    private Mono<Void> failIfLost() {
+        return Flux.fromStream(() -> chain.context().stream().map(Map.Entry::getValue))
+                .ofType(Lease.class)
+                .filter(lease -> has(lease.token()))
+                .concatMap(Lease::failIfLost)
+                .then();
     }
 
     /** Adopts a transaction that a text has begun, or forgets one that a text has ended. */
@@ -252,36 +315,26 @@ final class LeasedConnection {
         if (staysOpen) {
             gate().close().subscribe();
             current = transaction;
-            hasBegun = true;
-            hasLeftAutoCommit = true;
+            state.onBegin(false, false);
         }
         return Mono.empty();
     }
 
-    /** Reads a result after its turn. r2dbc-postgresql sends a bound statement only then, so it needs a new turn. */
-    Flux<Object> readLate(Object result, Publisher<?> request, UserStatement statement) {
-        return session().pool().isMySql() || statement.boundary() != null
-                ? Flux.from(request)
-                : send(result, request, statement);
-    }
-
     Mono<Void> ownCheck(Function<Connection, Mono<Void>> check) {
         Mono<Void> onReal = check.apply(real);
-        return unlessEnding(turns.run(() -> usable().then(Mono.defer(() -> isInTransaction()
-                ? current.before(UserStatement.JOINING, isReadOnly).then(current.ownCheck(onReal))
+        return unlessClosed(turns.run(() -> usable().then(Mono.defer(() -> isInTransaction()
+                ? current.before(UserStatement.JOINING, state.isReadOnly()).then(current.ownCheck(onReal))
                 : onReal))));
     }
 
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
-        return unlessEnding(turns.run(() -> OptionalSteps.then(usable(), () -> beginNow(definition))));
+        return unlessClosed(turns.run(() -> OptionalSteps.then(usable(), () -> beginNow(definition))));
     }
 
     private Mono<Void> beginNow(@Nullable TransactionDefinition definition) {
         boolean asksReadOnly =
                 definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
-        isReadOnly = isInTransaction() ? isReadOnly : asksReadOnly;
-        hasLeftAutoCommit |= !isInTransaction();
-        hasBegun = true;
+        state.onBegin(isInTransaction(), asksReadOnly);
         // r2dbc-mariadb decides here whether it sends a BEGIN, and would count the guard's requests if it decided later
         Mono<Void> ofDriver =
                 Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
@@ -289,7 +342,8 @@ final class LeasedConnection {
                 definition != null && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) != null;
         return current.begin(
                 ofDriver,
-                new Beginning(!asksReadOnly && !setsIsolation && isPlain(definition), isReadOnly, setsIsolation));
+                new Beginning(
+                        !asksReadOnly && !setsIsolation && isPlain(definition), state.isReadOnly(), setsIsolation));
     }
 
     /** A driver's own type of definition can have further attributes. */
@@ -301,34 +355,41 @@ final class LeasedConnection {
                                 .isZero());
     }
 
+    /** A commit that must wait for earlier requests does not begin if a lease is lost during that wait. */
     Mono<Void> commit() {
-        return end(this::commitNow);
+        return unlessClosed(Mono.defer(() -> {
+            boolean waits = (!turns.isFree() || !gate().isIdle()) && !chain.hasEnded();
+            return turns.run(() -> waits ? commitUnlessLost() : commitNow());
+        }));
+    }
+
+    private Mono<Void> commitUnlessLost() {
+        return gate().close()
+                .then(failIfLost())
+                .doOnError(gate()::doom)
+                .onErrorComplete()
+                .then(Mono.defer(this::commitNow));
     }
 
     private Mono<Void> commitNow() {
-        if (isBroken) {
+        if (isBroken()) {
             return usable();
         }
         return endNow(
-                hasBegun || isInTransaction()
+                state.hasBegun() || isInTransaction()
                         ? OptionalSteps.then(
-                                current.locate(), () -> current.commit(commitOfDriver(), rollbackOfDriver()))
+                                OptionalSteps.then(learnMode(), current::locate),
+                                () -> current.commit(commitOfDriver(), rollbackOfDriver()))
                         : gate().close().then(ofDriver(commitOfDriver())));
     }
 
     Mono<Void> rollBack() {
-        return end(() -> isBroken ? Mono.empty() : endNow(current.rollBack(rollbackOfDriver())));
-    }
-
-    private Mono<Void> end(Supplier<Mono<Void>> step) {
-        return Mono.defer(() -> {
-            abandonment.noteUse();
-            if (isClosed) {
-                return Mono.error(gate().late());
-            }
-            endings.incrementAndGet();
-            return turns.run(() -> Mono.defer(step).doOnTerminate(endings::decrementAndGet));
-        });
+        return unlessClosed(Mono.defer(() -> {
+            rollbacks.incrementAndGet();
+            return turns.run(() -> Mono.defer(
+                            () -> isBroken() ? Mono.<Void>empty() : endNow(current.rollBack(rollbackOfDriver())))
+                    .doOnTerminate(rollbacks::decrementAndGet));
+        }));
     }
 
     private Mono<Void> endNow(Mono<Void> end) {
@@ -337,30 +398,33 @@ final class LeasedConnection {
 
     /** An unusable transaction stays, so that later statements get the error that has doomed it. */
     private Mono<Void> openNext() {
-        boolean turnsManual = staysManual;
-        hasBegun = false;
-        hasLeftAutoCommit = false;
-        isReadOnly = false;
-        staysManual = false;
-        isSuspect |= hasFailedEntry();
-        isBroken |= current.isUnusable();
-        if (isBroken) {
+        Begun ended = state.begun();
+        state.onEnd(hasFailedEntry(), current.isUnusable());
+        if (isBroken()) {
             return Mono.empty();
         }
         current = current.next();
-        return turnsManual ? ofDriver(real.setAutoCommit(false)) : Mono.empty();
+        return restoreMode(ended);
+    }
+
+    private Mono<Void> restoreMode(Begun ended) {
+        return ended == Begun.TURNED_MANUAL || ended == Begun.BEFORE_LOAN
+                ? ofDriver(real.setAutoCommit(ended == Begun.BEFORE_LOAN))
+                : Mono.empty();
     }
 
     private boolean hasFailedEntry() {
         return gate().failure() != null && !session().pool().isMySql();
     }
 
-    /** The drivers for MySQL keep the mode during a begun transaction, so turning it on again commits nothing. */
     Mono<Void> setAutoCommit(boolean value) {
-        return unlessEnding(turns.run(() ->
-                value && hasLeftAutoCommit && !staysManual && session().pool().isMySql()
-                        ? Mono.empty()
-                        : switchAutoCommit(value)));
+        return unlessClosed(turns.run(() ->
+                OptionalSteps.then(learnMode(), () -> changesNothing(value) ? Mono.empty() : switchAutoCommit(value))));
+    }
+
+    /** MySQL keeps the mode during a begun transaction, so turning it on again commits nothing. */
+    private boolean changesNothing(boolean autoCommit) {
+        return autoCommit && state.hasSuspendedAutoCommit() && session().pool().isMySql();
     }
 
     /**
@@ -368,8 +432,8 @@ final class LeasedConnection {
      * transaction, unless the application has turned it off meanwhile.
      */
     private Mono<Void> switchAutoCommit(boolean value) {
-        staysManual = !value && hasBegun && session().pool().isMySql();
-        if (staysManual) {
+        state.onAutoCommit(value, session().pool().isMySql());
+        if (state.begun() == Begun.TURNED_MANUAL) {
             current.stayManual();
         }
         // PostgreSQL's driver begins a transaction here, and a lookup inside it would take its snapshot
@@ -388,14 +452,13 @@ final class LeasedConnection {
 
     /** Rolls back an open transaction, which a pool would pass on after a cancelled begin. */
     private Mono<Void> closeOnce() {
-        endings.incrementAndGet();
         isClosed = true;
         abandonment.stop();
         // After a commit nothing is left to wait for, and no later request can start.
         if (turns.isFree() && !needsRollback() && OptionalSteps.isNothing(gate().closeNow())) {
             return giveBack(isUnusable());
         }
-        Mono<Void> cleaned = turns.run(() -> needsRollback() ? current.rollBack(rollbackOfDriver()) : gate().close());
+        Mono<Void> cleaned = turns.run(() -> needsRollback() ? rollBackAtClose() : gate().close());
         return chain.timeouts()
                 .limit(cleaned)
                 .then(Mono.fromSupplier(this::isUnusable))
@@ -403,12 +466,19 @@ final class LeasedConnection {
                 .flatMap(this::giveBack);
     }
 
+    private Mono<Void> rollBackAtClose() {
+        Mono<Void> rollback = current.rollBack(rollbackOfDriver());
+        return state.begun() == Begun.BEFORE_LOAN
+                ? rollback.then(Mono.defer(() -> restoreMode(Begun.BEFORE_LOAN)))
+                : rollback;
+    }
+
     private boolean needsRollback() {
-        return !isBroken && (hasBegun || isInTransaction());
+        return !isBroken() && (state.hasBegun() || isInTransaction());
     }
 
     private boolean isUnusable() {
-        return isBroken || isSuspect || hasFailedEntry() || current.isUnusable();
+        return state.health() != Health.GOOD || hasFailedEntry() || current.isUnusable();
     }
 
     private Mono<Void> giveBack(boolean isUnusable) {

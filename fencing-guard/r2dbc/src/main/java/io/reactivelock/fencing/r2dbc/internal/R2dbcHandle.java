@@ -40,14 +40,30 @@ final class R2dbcHandle extends Handle {
     /** Whether this statement has several sets of parameters. */
     private volatile boolean isSeries;
 
-    private R2dbcHandle(Object target, Gate gate, SqlSession<?> session, Gate.@Nullable Request execution) {
+    private final Origin origin;
+
+    /** The sender of a request, and what a late reader of its results could do. */
+    enum Origin {
+        /** A work of the guard, or the guard itself. Every reader needs the gate. */
+        WORK,
+
+        /** An application, whose statement has reached the server before it has a result. A late reader sends nothing. */
+        APPLICATION,
+
+        /** An application, whose statement the driver sends only when its result is read. */
+        APPLICATION_WHEN_READ
+    }
+
+    private R2dbcHandle(
+            Object target, Gate gate, SqlSession<?> session, Gate.@Nullable Request execution, Origin origin) {
         super(target, gate);
         this.session = session;
         this.execution = execution;
+        this.origin = origin;
     }
 
     static Connection of(R2dbcSession session, Gate gate) {
-        return (Connection) new R2dbcHandle(session.connection(), gate, session, null).proxy(INTERFACES);
+        return (Connection) new R2dbcHandle(session.connection(), gate, session, null, Origin.WORK).proxy(INTERFACES);
     }
 
     @Override
@@ -77,13 +93,14 @@ final class R2dbcHandle extends Handle {
         if (value instanceof Publisher<?> request) {
             return like(request, new GatedRequest(request, this));
         }
-        Object lent = new R2dbcHandle(value, gate, session, execution).proxy(INTERFACES);
+        Object lent = new R2dbcHandle(value, gate, session, execution, origin).proxy(INTERFACES);
         return fits(lent, method, arguments) ? lent : value;
     }
 
     /** Returns a request of a driver's object that passes the gate of an application's transaction. */
-    static Flux<Object> gated(Object owner, Publisher<?> request, Gate gate, SqlSession<?> session, boolean isSeries) {
-        R2dbcHandle handle = new R2dbcHandle(owner, gate, session, null);
+    static Flux<Object> gated(
+            Object owner, Publisher<?> request, Gate gate, SqlSession<?> session, Origin origin, boolean isSeries) {
+        R2dbcHandle handle = new R2dbcHandle(owner, gate, session, null, origin);
         handle.isSeries = isSeries;
         return new GatedRequest(request, handle);
     }
@@ -110,13 +127,19 @@ final class R2dbcHandle extends Handle {
         return gate.failed(error);
     }
 
-    Gate.Request admit() {
-        return gate.admit(execution);
+    /** Admits a request, or returns null for the late reader of a result, who needs no admission. */
+    Gate.@Nullable Request admit() {
+        return origin == Origin.APPLICATION && target instanceof Result ? gate.admitIfOpen() : gate.admit(execution);
+    }
+
+    /** Tells whether a request may get ahead of its subscriber. An early end would refuse results that still must send. */
+    boolean mayReadAhead() {
+        return origin == Origin.APPLICATION || (origin == Origin.APPLICATION_WHEN_READ && !emitsResults());
     }
 
     /** Returns the stand-in for a result that this statement has emitted. */
     Object result(Object value, Gate.Request emittedBy) {
-        return new R2dbcHandle(value, gate, session, emittedBy).proxy(INTERFACES);
+        return new R2dbcHandle(value, gate, session, emittedBy, origin).proxy(INTERFACES);
     }
 
     /** Tells whether this object's publishers emit results. The values of a result belong to the user. */

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
@@ -55,14 +56,18 @@ public final class RecordedBinds implements Statement {
         });
     }
 
-    @Override
-    public Statement bind(int index, Object value) {
-        Object plain = Objects.requireNonNull(value, "value") instanceof Parameter typed ? typed.getValue() : value;
-        // a driver consumes streams and buffers
-        isRepeatable &= !(plain instanceof Blob
+    /** Tells whether a value can be sent twice. A driver consumes streams and buffers. */
+    static boolean isRepeatable(@Nullable Object value) {
+        Object plain = value instanceof Parameter typed ? typed.getValue() : value;
+        return !(plain instanceof Blob
                 || plain instanceof Clob
                 || plain instanceof ByteBuffer
                 || plain instanceof Closeable);
+    }
+
+    @Override
+    public Statement bind(int index, Object value) {
+        isRepeatable &= isRepeatable(Objects.requireNonNull(value, "value"));
         return set(index, (statement, position) -> statement.bind(position, value));
     }
 

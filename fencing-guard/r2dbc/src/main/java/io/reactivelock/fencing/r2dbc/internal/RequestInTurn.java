@@ -52,9 +52,10 @@ final class RequestInTurn {
         return Mono.empty();
     }
 
-    /** Keeps the turn until a step has ended. */
-    Mono<Void> keepingTurn(Mono<Void> step) {
-        return step.doFirst(() -> keepsTurn = true).doOnTerminate(pass);
+    /** Keeps the turn beyond the hand-over, and returns the action that passes it on. Call it during the hand-over. */
+    Runnable keep() {
+        keepsTurn = true;
+        return pass;
     }
 
     private void end() {

@@ -1,213 +1,332 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
+import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Result;
-import io.reactivelock.fencing.FencingException;
+import io.r2dbc.spi.Row;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.Handle;
+import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.UserStatement;
-import java.lang.reflect.Method;
+import io.reactivelock.fencing.r2dbc.internal.HeldResult.Held;
+import io.reactivelock.sql.internal.MySqlDrivers;
+import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.PostgresMessages;
 import java.util.ArrayDeque;
-import java.util.Queue;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
 import reactor.util.context.Context;
 
 /**
- * A result of a statement that the guard must follow with a step of its own, usually a write in auto-commit and its
- * checked commit. The values and errors arrive after that step, so that a subscriber acts only on what is committed, and
- * learns of a stale token even if it takes the first value and cancels.
+ * One subscription to a request that the guard must follow with a step of its own, usually a write in auto-commit and
+ * its checked commit. The guard reads the results itself, takes its step, and only then emits them. The step therefore
+ * needs nothing from the subscriber, and the subscriber acts only on what is committed.
+ *
+ * <pre>
+ * event                                      effect
+ * -----------------------------------------  -------------------------------------------------------------------
+ * a cancel before the request is sent        nothing is sent
+ * a cancel afterwards                        the request runs to its end, and results not yet emitted are freed
+ * a query has more rows than are held back   the earliest row streams, and the guard waits until it has been read
+ * the reader of such a stream cancels        a cursor stops; any other result is read to its end, and dropped
+ * the step succeeds                          all results are emitted, with the errors that they contain
+ * the prepared statement was out of date     it runs once more, as the driver would run it in auto-commit
+ * the step fails, or the connection is gone  the held results are dropped, and one error takes their place
+ * </pre>
  */
-final class WatchedRequest extends Handle {
+final class WatchedRequest {
 
-    /** The values of a query that wait for the commit. A longer result streams. All values of a write wait. */
-    private static final int HELD_BACK = 256;
+    /**
+     * The rows of a query that wait for the commit. A longer result streams, and all results of a write wait. A driver
+     * buffers fewer rows, so a program that sends a statement for each row works wherever it does on the bare driver.
+     */
+    static final int HELD_BACK = 512;
 
-    /** The SQLSTATEs of notices and warnings. */
-    private static final Pattern NO_ERROR = Pattern.compile("0[012].*");
+    private static final String ABORTED = "25P02";
 
-    private final Execution execution;
-    private final Sinks.Empty<Void> release;
+    private final R2dbcSession session;
+    private final Driver driver;
+    private final UserRequest request;
+    private final FluxSink<Object> subscriber;
+    private final Steps steps;
+    private final Runnable passTurn;
 
-    private WatchedRequest(Object result, Execution execution, Sinks.Empty<Void> release) {
-        super(result, execution.gate);
-        this.execution = execution;
-        this.release = release;
-    }
+    // The driver's signals follow each other, and the last step follows them.
+    private final Deque<Slot> slots = new ArrayDeque<>(2);
+    private final List<Object> values = new ArrayList<>(0);
+    private int heldRows;
+    private @Nullable Throwable failure;
 
-    /** The guard's steps around a statement. */
+    /** The guard's steps around a request. */
     @FunctionalInterface
     interface Steps {
         /**
-         * Prepares the statement, runs the body, waits for the requests at its gate, and takes the last step.
+         * Prepares the request, runs the body, takes the last step, and emits whether the connection is still usable.
          *
-         * @param body completes when it has subscribed to its last request
+         * @param body reads the whole reply, and reports its errors to the gate instead of failing
          */
-        Mono<Void> around(Function<Gate, Mono<Void>> body);
+        Mono<Boolean> around(Function<Gate, Mono<Void>> body, BooleanSupplier isCancelled);
     }
 
-    /** One subscription to a statement. A further result releases the values of the one before it. */
-    private static final class Execution {
-        private final LeasedConnection connection;
-        private final UserStatement statement;
+    /** A result that still holds segments, or may get some. */
+    private final class Slot {
+        private final Result ofDriver;
         private final Gate gate;
-        private volatile Sinks.Empty<Void> last = Sinks.empty();
+        private final HeldResult result = new HeldResult();
+        private final List<Held> errors = new ArrayList<>(0);
+        private @Nullable Held latest;
+        private boolean isEmitted;
 
-        /** Ends a series of bindings, because r2dbc-postgresql waits for each result to be read to its end. */
-        private final Sinks.One<Boolean> stop;
-
-        /** The release of the latest result that has a reader. The reader of the last result gets the error. */
-        private volatile Sinks.@Nullable Empty<Void> read;
-
-        Execution(LeasedConnection connection, UserStatement statement, Gate gate, Sinks.One<Boolean> stop) {
-            this.stop = stop;
-            this.connection = connection;
-            this.statement = statement;
+        Slot(Result ofDriver, Gate gate) {
+            this.ofDriver = ofDriver;
             this.gate = gate;
         }
 
-        void emit(Object result, FluxSink<Object> sink) {
-            Sinks.Empty<Void> previous = last;
-            last = Sinks.empty();
-            previous.tryEmitEmpty();
-            Result held = (Result) new WatchedRequest(result, this, last).proxy(R2dbcHandle.INTERFACES);
-            if (sink.isCancelled()) {
-                Flux.from(held.getRowsUpdated()).onErrorComplete().subscribe(); // unread rows stall the connection
-            } else {
-                sink.next(held);
-            }
-        }
-    }
-
-    /** Runs a statement or a batch, and completes after the guard's last step. */
-    static Flux<Object> results(
-            LeasedConnection connection, Steps steps, Object owner, Publisher<?> request, UserStatement statement) {
-        return Flux.create(sink -> {
-            AtomicReference<@Nullable Execution> started = new AtomicReference<>();
-            Sinks.One<Boolean> stop = Sinks.one();
-            sink.onCancel(() -> stop.tryEmitValue(true));
-            steps.around(gate -> {
-                        Execution execution = new Execution(connection, statement, gate, stop);
-                        Flux<?> results = statement.has(StatementKind.SERIES)
-                                ? R2dbcHandle.gated(owner, request, gate, connection.session(), true)
-                                        .takeUntilOther(stop.asMono())
-                                : Flux.from(request)
-                                        .onErrorResume(e -> gate.failed(e).flatMap(Mono::error));
-                        started.set(execution);
-                        return sink.isCancelled()
-                                ? Mono.empty()
-                                : gate.waits()
-                                        .during(results.doOnNext(result -> execution.emit(result, sink))
-                                                .then());
-                    })
-                    .onErrorStop()
-                    .subscribe(
-                            null,
-                            e -> end(started.get(), e, sink),
-                            () -> end(started.get(), null, sink),
-                            Context.of(sink.contextView()));
-        });
-    }
-
-    private static void end(@Nullable Execution execution, @Nullable Throwable error, FluxSink<Object> sink) {
-        boolean hasReader = execution != null && execution.read == execution.last;
-        if (execution != null) {
-            if (error == null) {
-                execution.last.tryEmitEmpty();
-            } else {
-                execution.last.tryEmitError(error);
-            }
-        }
-        if (error == null || hasReader) {
-            sink.complete();
-        } else if (!sink.isCancelled()) {
-            sink.error(error);
-        }
-    }
-
-    /** Runs a request that emits values, such as a COPY, or a result that is read after its execution has ended. */
-    static Flux<Object> values(
-            LeasedConnection connection, Steps steps, Object owner, Publisher<?> request, UserStatement statement) {
-        return Flux.deferContextual(context -> {
-            Sinks.One<Gate> begun = Sinks.one();
-            Sinks.Empty<Void> read = Sinks.empty();
-            Sinks.Empty<Void> ended = Sinks.empty();
-            steps.around(gate -> read.asMono().doFirst(() -> begun.tryEmitValue(gate)))
-                    .doOnTerminate(begun::tryEmitEmpty)
-                    .subscribe(null, ended::tryEmitError, ended::tryEmitEmpty, Context.of(context));
-            Flux<Object> values = begun.asMono()
-                    .flatMapMany(gate -> R2dbcHandle.gated(owner, request, gate, connection.session(), false))
-                    .doOnTerminate(read::tryEmitEmpty)
-                    .doOnCancel(read::tryEmitEmpty);
-            return heldBack(values, ended.asMono(), statement);
-        });
-    }
-
-    @Override
-    protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
-        Object value = method.invoke(target, notingErrors(method, arguments));
-        if (value instanceof Result filtered) {
-            return new WatchedRequest(filtered, execution, release).proxy(R2dbcHandle.INTERFACES);
-        }
-        if (!(value instanceof Publisher<?> request)) {
-            return value;
-        }
-        return R2dbcHandle.like(request, Flux.defer(() -> {
-            if (gate.isRevoked()) {
-                return release.asMono().thenMany(execution.connection.readLate(target, request, execution.statement));
-            }
-            execution.read = release;
-            Runnable stop = () -> execution.stop.tryEmitValue(true);
-            Flux<Object> values = R2dbcHandle.gated(target, request, gate, execution.connection.session(), false)
-                    .doOnError(e -> stop.run())
-                    .doOnCancel(stop);
-            return heldBack(values, release.asMono(), execution.statement);
-        }));
-    }
-
-    /** A reader of segments gets the server's error as a message, and the guard's last step must know of it too. */
-    @SuppressWarnings("unchecked") // the parameters of Result's two methods for segments
-    private @Nullable Object[] notingErrors(Method method, @Nullable Object[] arguments) {
-        Function<Result.Segment, Result.Segment> note = segment -> {
+        boolean hold(Result.Segment segment) {
+            latest = result.hold(segment);
             if (segment instanceof Result.Message message
-                    && !NO_ERROR.matcher(String.valueOf(message.sqlState())).matches()) {
-                gate.noteFailedRequest();
+                    && (driver != Driver.POSTGRESQL || PostgresMessages.isError(message))) {
+                errors.add(latest);
             }
-            return segment;
-        };
-        if (method.getName().equals("flatMap") && arguments[0] instanceof Function<?, ?> reader) {
-            return new Object[] {note.andThen((Function<Result.Segment, ?>) reader)};
+            return latest.isRow();
         }
-        if (method.getName().equals("filter") && arguments[0] instanceof Predicate<?> filter) {
-            Predicate<Result.Segment> noting =
-                    segment -> ((Predicate<Result.Segment>) filter).test(note.apply(segment));
-            return new Object[] {noting};
+
+        boolean mapped(Row row) {
+            Objects.requireNonNull(latest).row = row;
+            return true;
         }
-        return arguments;
+
+        void emit() {
+            if (isEmitted) {
+                return;
+            }
+            isEmitted = true;
+            if (subscriber.isCancelled()) {
+                result.discard();
+            } else {
+                subscriber.next(ReplayedResult.of(ofDriver, gate, result, driver));
+            }
+        }
     }
 
-    /** The values before an error arrive too, as on the bare driver. */
-    private static Flux<Object> heldBack(Flux<Object> values, Mono<Void> release, UserStatement statement) {
-        Queue<Object> held = new ArrayDeque<>();
-        Flux<Object> rest = Flux.defer(() -> Flux.fromIterable(held));
-        return values.handle((value, sink) -> {
-                    held.add(value);
-                    if (held.size() > HELD_BACK && statement.weight() != StatementKind.WRITE) {
-                        sink.next(held.remove());
-                    }
-                })
-                .onErrorResume(e -> release.onErrorResume(
-                                last -> last instanceof FencingException ? Mono.error(e) : Mono.empty())
-                        .thenMany(rest)
-                        .concatWith(Mono.error(e)))
-                .concatWith(release.thenMany(rest));
+    private record Key(Row row) implements Result.RowSegment {}
+
+    private record Count(long value) implements Result.UpdateCount {}
+
+    private WatchedRequest(
+            R2dbcSession session, Steps steps, UserRequest request, FluxSink<Object> subscriber, Runnable passTurn) {
+        this.session = session;
+        this.driver = Driver.of(session);
+        this.steps = steps;
+        this.request = request;
+        this.subscriber = subscriber;
+        this.passTurn = passTurn;
+    }
+
+    /**
+     * Returns the results or values of a request that has its turn.
+     *
+     * @param isAlone whether the connection is in auto-commit
+     */
+    static Flux<Object> run(
+            R2dbcSession session, RequestInTurn turn, Steps steps, UserRequest request, boolean isAlone) {
+        Supplier<UserRequest> again = isAlone && !request.statement().mayChangeTransaction() ? request.again() : null;
+        return Flux.create(sink -> new WatchedRequest(session, steps, request, sink, turn.keep())
+                        .start(request.publisher(), again))
+                .doOnDiscard(Result.class, ReplayedResult::discard);
+    }
+
+    private void start(Publisher<?> ofDriver, @Nullable Supplier<UserRequest> again) {
+        steps.around(gate -> subscriber.isCancelled() ? Mono.empty() : readAll(ofDriver, gate), subscriber::isCancelled)
+                .onErrorStop() // G11
+                .subscribe(
+                        isUsable -> {
+                            if (again != null && isUsable && hasSpoiledRepeat()) {
+                                slots.clear();
+                                start(Flux.defer(() -> again.get().publisher()), null);
+                            } else {
+                                passTurn.run();
+                                end(isUsable);
+                            }
+                        },
+                        error -> {
+                            passTurn.run();
+                            withhold(error);
+                        },
+                        null,
+                        Context.of(subscriber.contextView()));
+    }
+
+    /**
+     * r2dbc-postgresql prepares a statement again and repeats it if a table has changed since its last use. Its first
+     * try has aborted the guard's transaction by then, which nothing else can do before a statement has started.
+     */
+    private boolean hasSpoiledRepeat() {
+        return driver == Driver.POSTGRESQL
+                && failure == null
+                && ownFailure() instanceof R2dbcException error
+                && ABORTED.equals(error.getSqlState())
+                && slots.stream().noneMatch(slot -> slot.result.hasRows());
+    }
+
+    private Mono<Void> readAll(Publisher<?> ofDriver, Gate gate) {
+        Flux<?> reply = Flux.from(ofDriver)
+                .onErrorResume(e -> gate.failed(e)
+                        .doOnNext(explained -> failure = explained)
+                        .then(Mono.empty()));
+        Flux<?> read = request.emitsResults()
+                ? reply.concatMap(result -> read((Result) result, gate))
+                : reply.doOnNext(values::add);
+        return gate.waits().during(read.then());
+    }
+
+    /** Reads with {@code filter}, because that shows the driver's own segments even through a proxy. */
+    private Mono<Void> read(Result ofDriver, Gate gate) {
+        Slot slot = new Slot(ofDriver, gate);
+        slots.add(slot);
+        if (hasSyntheticKey()) {
+            return readKey(slot);
+        }
+        Flux<Object> rows =
+                gated(slot, Flux.defer(() -> ofDriver.filter(slot::hold).map((row, columns) -> slot.mapped(row))));
+        Mono<Void> all = request.statement().has(StatementKind.WRITE)
+                ? rows.then()
+                : rows.concatMap(row -> makeRoom().then(Mono.just(row)), 0)
+                        .takeUntil(row -> isPointless(slot))
+                        .then();
+        return all.doOnError(slot.result::fail).onErrorComplete().then(Mono.defer(() -> explainErrors(slot)));
+    }
+
+    private Flux<Object> gated(Slot slot, Publisher<?> values) {
+        return R2dbcHandle.gated(
+                slot.ofDriver, values, slot.gate, session, R2dbcHandle.Origin.WORK, /* isSeries= */ false);
+    }
+
+    /**
+     * Tells whether to cancel the driver's result, which stops a cursor. The drivers for MySQL would still read every
+     * row, and leak some. The last step depends on an error in the rest of a procedure or a script.
+     */
+    private boolean isPointless(Slot slot) {
+        return slot.result.isDiscarded()
+                && driver == Driver.POSTGRESQL
+                && !request.statement().mayChangeTransaction();
+    }
+
+    private Mono<Void> explainErrors(Slot slot) {
+        return slot.errors.isEmpty()
+                ? Mono.empty()
+                : Flux.fromIterable(slot.errors)
+                        .concatMap(held -> slot.gate
+                                .failed(((Result.Message) held.segment).exception())
+                                .doOnNext(explained -> slot.result.fail(held, explained)))
+                        .then();
+    }
+
+    /** Counts a new row. If too many are held, it releases the earliest, and completes when the reader has had that. */
+    private Mono<Void> makeRoom() {
+        if (heldRows < HELD_BACK) {
+            heldRows++;
+            return Mono.empty();
+        }
+        while (true) {
+            Slot earliest = slots.element();
+            earliest.emit();
+            Mono<Void> taken = earliest.result.releaseRow();
+            if (taken != null) {
+                return taken;
+            }
+            slots.remove().result.releaseAll();
+        }
+    }
+
+    /** MySQL has no RETURNING, so r2dbc-mariadb makes up a row with the key. It fails if it is asked for segments then. */
+    private boolean hasSyntheticKey() {
+        return request.returnsKeys()
+                && driver == Driver.MARIADB
+                && request.statement().isOnly(StatementKind.WRITE)
+                && MySqlDrivers.productOf(PooledConnections.bare(session.connection()))
+                        .equalsIgnoreCase("MySQL");
+    }
+
+    /**
+     * Reads the key, whose row has no pooled buffer, and asks the server for the count. The driver refuses to make up
+     * the keys of several rows, and only the count tells that refusal from a failed statement.
+     */
+    private Mono<Void> readKey(Slot slot) {
+        HeldResult result = slot.result;
+        Mono<Long> count = session.send(Sql.of("SELECT ROW_COUNT()"))
+                .map(reply -> Long.valueOf(String.valueOf(reply.rows().get(0).get(0))));
+        return Flux.defer(() -> slot.ofDriver.map((row, columns) -> result.hold(new Key(row))))
+                .doOnError(result::failRows)
+                .onErrorComplete()
+                .then(count)
+                .flatMap(rows -> rows < 0 ? Mono.empty() : Mono.just(result.hold(new Count(rows))))
+                .switchIfEmpty(Mono.defer(
+                        () -> Mono.justOrEmpty(result.failureOfRows()).flatMap(Mono::error)))
+                .then()
+                .onErrorResume(e -> slot.gate
+                        .failed(Objects.requireNonNullElse(result.failureOfRows(), e))
+                        .doOnNext(result::fail)
+                        .then());
+    }
+
+    /** The server has rolled back with a lost connection, so the results before that error show nothing that is stored. */
+    private void end(boolean isUsable) {
+        Throwable own = ownFailure();
+        if (!isUsable && own != null) {
+            withhold(own);
+            return;
+        }
+        values.forEach(subscriber::next);
+        for (Slot slot : slots) {
+            slot.result.releaseAll();
+            slot.emit();
+        }
+        Slot last = slots.peekLast();
+        finish(last != null && last.result.failure() != null && last.result.hasReader() ? null : failure);
+    }
+
+    private @Nullable Throwable ownFailure() {
+        for (Slot slot : slots) {
+            if (slot.result.failure() != null) {
+                return slot.result.failure();
+            }
+        }
+        return failure;
+    }
+
+    /**
+     * Reports an error in a result, where the drivers report theirs. The request fails too unless that result has a
+     * reader by then, so that a subscriber which reads no results cannot miss a refused commit.
+     */
+    private void withhold(Throwable ofStep) {
+        // Only a stale token and an unknown outcome say more than the statement's own error.
+        boolean saysMore = ofStep instanceof StaleTokenException
+                || (ofStep instanceof FencingGuardException ofGuard && ofGuard.isOutcomeUnknown());
+        Throwable error = saysMore ? ofStep : Objects.requireNonNullElse(ownFailure(), ofStep);
+        slots.forEach(slot -> slot.result.withhold(error));
+        Slot first = slots.peek();
+        if (first != null) {
+            first.emit();
+        }
+        finish(first != null && first.result.hasReader() ? null : error);
+    }
+
+    private void finish(@Nullable Throwable error) {
+        if (error == null) {
+            subscriber.complete();
+        } else if (!subscriber.isCancelled()) {
+            subscriber.error(error);
+        }
     }
 }

@@ -41,10 +41,7 @@ class LeasedConnectionTest {
     }
 
     static Stream<Named<Function<LeasedConnection, Mono<Void>>>> endings() {
-        return Stream.of(
-                Named.of("close", LeasedConnection::close),
-                Named.of("commit", LeasedConnection::commit),
-                Named.of("rollback", LeasedConnection::rollBack));
+        return Stream.of(Named.of("close", LeasedConnection::close), Named.of("rollback", LeasedConnection::rollBack));
     }
 
     /** A lost lease closes the connection on another thread, at any moment of a write. */
@@ -55,7 +52,7 @@ class LeasedConnectionTest {
 
         // The write starts on the connection's event loop, so the reply to the end cannot arrive before it.
         Function<LeasedConnection, Mono<Void>> overtaken = connection -> connection
-                .send(connection.real(), Mono.empty(), UserStatement.WRITING)
+                .send(new UserRequest(connection.real(), Mono.empty(), UserStatement.WRITING))
                 .doFirst(() -> end.complete(ending.apply(connection).toFuture()))
                 .then();
         CompletableFuture<Void> write = onLeased(

@@ -1,0 +1,140 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+/**
+ * What a {@link LeasedConnection} knows beyond the driver's own state. It has three parts, which change independently
+ * and only in a turn. Any thread may read them.
+ *
+ * <pre>
+ * part    event                                        from                 to
+ * ------  -------------------------------------------  -------------------  --------------------
+ * begun   the connection arrives outside auto-commit   NO                   UNKNOWN, on MySQL
+ *         the server tells its mode                    UNKNOWN              BEFORE_LOAN, or NO if it is manual
+ *         a begin in auto-commit, also as a text       any                  FROM_AUTO_COMMIT
+ *         a begin in manual mode                       NO                   IN_MANUAL_MODE
+ *         auto-commit is turned off, on MySQL          a begun transaction  TURNED_MANUAL
+ *         auto-commit is turned on                     TURNED_MANUAL        IN_MANUAL_MODE
+ *         the transaction ends                         any                  NO
+ * step    a watched request starts in auto-commit      NONE                 HIDDEN_TRANSACTION
+ *         a watched request starts in a transaction    NONE                 OPEN_TRANSACTION
+ *         the guard's step after it has ended          any                  NONE
+ * health  a transaction ends whose entry has failed    GOOD                 SUSPECT
+ *         the connection is lost, or was not restored  any                  BROKEN
+ * </pre>
+ */
+final class ConnectionState {
+
+    /** Whether the application has begun a transaction, and in which mode the session will be after it. */
+    enum Begun {
+        NO,
+
+        /** The drivers for MySQL do not tell manual mode from a transaction that has begun in auto-commit. */
+        UNKNOWN,
+
+        /** The guard's entry turns auto-commit off, and does not know that it must turn it on again. */
+        BEFORE_LOAN,
+
+        FROM_AUTO_COMMIT,
+        IN_MANUAL_MODE,
+
+        /** The guard restores auto-commit at the end of a transaction on MySQL, and must then turn it off again. */
+        TURNED_MANUAL
+    }
+
+    /** Whether a request keeps its turn until the guard's step after it, and in which transaction. */
+    enum Step {
+        NONE,
+        OPEN_TRANSACTION,
+        HIDDEN_TRANSACTION
+    }
+
+    enum Health {
+        GOOD,
+
+        /**
+         * A statement has run into a failed entry. After an error of a cursor, r2dbc-postgresql can give each later
+         * reply to the wrong request, so the pool does not get this connection back.
+         */
+        SUSPECT,
+
+        /** The guard sends nothing more. */
+        BROKEN
+    }
+
+    private volatile Begun begun;
+    private volatile Step step = Step.NONE;
+    private volatile Health health = Health.GOOD;
+
+    /** The access mode that the application has declared for the open transaction. */
+    private volatile boolean isReadOnly;
+
+    ConnectionState(boolean isModeUnknown) {
+        this.begun = isModeUnknown ? Begun.UNKNOWN : Begun.NO;
+    }
+
+    Begun begun() {
+        return begun;
+    }
+
+    boolean hasBegun() {
+        return begun != Begun.NO && begun != Begun.UNKNOWN;
+    }
+
+    /** Tells whether the bare session would be in a transaction that has left its mode of auto-commit on. */
+    boolean hasSuspendedAutoCommit() {
+        return begun == Begun.FROM_AUTO_COMMIT || begun == Begun.BEFORE_LOAN;
+    }
+
+    boolean isReadOnly() {
+        return isReadOnly;
+    }
+
+    Step step() {
+        return step;
+    }
+
+    Health health() {
+        return health;
+    }
+
+    void onMode(boolean isAutoCommit) {
+        begun = isAutoCommit ? Begun.BEFORE_LOAN : Begun.NO;
+    }
+
+    void onBegin(boolean isInTransaction, boolean asksReadOnly) {
+        if (!isInTransaction) {
+            begun = Begun.FROM_AUTO_COMMIT;
+            isReadOnly = asksReadOnly;
+        } else if (begun == Begun.NO) {
+            begun = Begun.IN_MANUAL_MODE;
+        }
+    }
+
+    void onAutoCommit(boolean value, boolean isMySql) {
+        if (!value && isMySql && hasBegun()) {
+            begun = Begun.TURNED_MANUAL;
+        } else if (begun == Begun.TURNED_MANUAL) {
+            begun = Begun.IN_MANUAL_MODE;
+        }
+    }
+
+    void onEnd(boolean hasFailedEntry, boolean isUnusable) {
+        begun = Begun.NO;
+        isReadOnly = false;
+        if (isUnusable) {
+            health = Health.BROKEN;
+        } else if (hasFailedEntry && health == Health.GOOD) {
+            health = Health.SUSPECT;
+        }
+    }
+
+    void onWatched(boolean isAlone) {
+        step = isAlone ? Step.HIDDEN_TRANSACTION : Step.OPEN_TRANSACTION;
+    }
+
+    void onStepEnded(boolean isUnusable) {
+        if (isUnusable) {
+            health = Health.BROKEN;
+        }
+        step = Step.NONE;
+    }
+}
