@@ -89,6 +89,10 @@ final class FencedTransaction {
                                         own.lease().token().equals(other.lease().token())));
     }
 
+    List<BoundLease> leases() {
+        return leases;
+    }
+
     boolean isOnPostgres() {
         return database.product() == Product.POSTGRESQL;
     }

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockClient;
@@ -110,6 +111,21 @@ class BareDriverTest {
         }
 
         @Test
+        void aHoldersCloseRollsBackTheTransactionThatATextBeganBeforeTheLock() throws SQLException {
+            other.execute("CREATE TABLE sale (id int)");
+            try (HikariDataSource pool = Driver.pool(bare, 1, true)) {
+                Connection connection = fenced(pool).getConnection();
+                connection.createStatement().execute("BEGIN; INSERT INTO sale VALUES (1)");
+
+                blocking.runWithLock(request, lease -> connection.close());
+
+                new JdbcTemplate(pool).execute("COMMIT");
+            }
+            assertThat(other.queryForObject("SELECT count(*) FROM sale", Long.class))
+                    .isZero();
+        }
+
+        @Test
         void aCloseFromAnotherThreadEndsTheQueryOfCodeWithoutALock() throws SQLException {
             assertThat(run(bare, this::closeDuringQuery)).isEqualTo("failed");
             assertThat(run(fenced(bare), this::closeDuringQuery)).isEqualTo("failed");
@@ -182,6 +198,56 @@ class BareDriverTest {
             });
 
             assertThat(answers.toString()).contains("true");
+        }
+
+        @Test
+        void commitsNothingWhenATextTurnsOnTheAutoCommitThatIsOn() throws SQLException {
+            DataSource bare = source("mariadb");
+
+            shared(bare, connection -> {
+                try (Statement statement = connection.createStatement()) {
+                    for (String text : List.of("BEGIN", "DELETE FROM sale", "SET autocommit = 1", "ROLLBACK")) {
+                        statement.execute(text);
+                    }
+                }
+                return connection.getAutoCommit();
+            });
+
+            assertThat(new JdbcTemplate(bare).queryForObject("SELECT count(*) FROM sale", Long.class))
+                    .isEqualTo(3);
+        }
+
+        @ParameterizedTest
+        @ValueSource(strings = {"COMMIT AND CHAIN", "DO 1; BEGIN; DELETE FROM sale", "CALL opens()"})
+        void refusesATransactionThatATextBeganBeforeTheLock(String text) throws SQLException {
+            DataSource bare = source("mariadb");
+            new JdbcTemplate(bare).execute("CREATE PROCEDURE opens() START TRANSACTION");
+            try (Connection connection = fenced(bare).getConnection();
+                    Statement statement = connection.createStatement()) {
+                statement.execute(text);
+
+                blocking.runWithLock(request, lease -> {
+                    assertThatThrownBy(() -> statement.execute("DELETE FROM sale"))
+                            .hasMessageContaining("began before the lock");
+                    statement.execute("ROLLBACK");
+                    assertThat(statement.executeUpdate("DELETE FROM sale")).isEqualTo(3);
+                });
+            }
+        }
+
+        @Test
+        void acceptsAConnectionWhoseProcedureHasLeftNoTransaction() throws SQLException {
+            DataSource bare = source("mysql");
+            new JdbcTemplate(bare).execute("CREATE PROCEDURE rests() DO 1");
+            try (Connection connection = fenced(bare).getConnection();
+                    Statement statement = connection.createStatement()) {
+                statement.execute("CALL rests()");
+                connection.setAutoCommit(false);
+
+                int rows = blocking.withLock(request, lease -> statement.executeUpdate("DELETE FROM sale"));
+
+                assertThat(rows).isEqualTo(3);
+            }
         }
 
         @ParameterizedTest

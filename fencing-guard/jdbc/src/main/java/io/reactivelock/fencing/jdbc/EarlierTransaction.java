@@ -1,0 +1,97 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.fencing.internal.StatementText;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/**
+ * The transaction that an application may have begun on its connection without a lease. Code without a lock must not
+ * notice the guard, so its texts get only a glance. If that leaves a doubt, the first holder asks the driver or the
+ * server. The connection's turn guards this object.
+ */
+final class EarlierTransaction {
+    private enum State {
+        NONE,
+        /** A statement may have begun a transaction, as a script or a procedure can. */
+        POSSIBLE,
+        OPEN
+    }
+
+    /** The statements that begin no transaction in auto-commit, and end none. */
+    private static final Set<String> PLAIN =
+            Set.of("select", "with", "values", "insert", "update", "delete", "replace", "show", "set", "use");
+
+    /** The number with which MySQL and MariaDB refuse to change a transaction that has begun. */
+    private static final int HAS_BEGUN = 1568;
+
+    private final Connection real;
+    private State state = State.NONE;
+
+    EarlierTransaction(Connection real) {
+        this.real = real;
+    }
+
+    /** Notes the texts of a statement or a batch that is sent without a lease. */
+    void sending(List<String> texts) throws SQLException {
+        for (String text : texts) {
+            String verb = isSingle(text) ? StatementText.verb(text) : "";
+            if (verb.equals("commit") || verb.equals("rollback")) {
+                boolean mayGoOn = !StatementText.endsTransaction(text) || text.toLowerCase(Locale.ROOT).contains("chain");
+                state = mayGoOn ? State.POSSIBLE : State.NONE;
+            } else if (!real.getAutoCommit()) {
+                state = State.OPEN;
+            } else if (!PLAIN.contains(verb)) {
+                state = State.POSSIBLE;
+            }
+        }
+    }
+
+    private static boolean isSingle(String text) {
+        int end = text.indexOf(';');
+        return end < 0 || text.substring(end + 1).isBlank();
+    }
+
+    /** Notes that the transaction has ended, or that the guard has taken it over. */
+    void forget() {
+        state = State.NONE;
+    }
+
+    boolean isOpen(Product product) throws SQLException {
+        if (product == Product.POSTGRESQL && state != State.NONE) {
+            state = new PgDriver(real).isInTransaction() ? State.OPEN : State.NONE;
+        } else if (state == State.POSSIBLE) {
+            state = isOpenOnMySql() ? State.OPEN : State.NONE;
+        }
+        return state == State.OPEN;
+    }
+
+    /** MySQL has no variable for this question. Without a transaction, the rollback only undoes the first statement. */
+    private boolean isOpenOnMySql() throws SQLException {
+        try (Statement question = real.createStatement()) {
+            question.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+            question.execute("ROLLBACK AND NO CHAIN NO RELEASE");
+            return false;
+        } catch (SQLException e) {
+            if (e.getErrorCode() != HAS_BEGUN) {
+                throw e;
+            }
+            return true;
+        }
+    }
+
+    /** A driver in auto-commit refuses its own rollback, although a text has begun a transaction. */
+    void rollBack() throws SQLException {
+        state = State.NONE;
+        if (!real.getAutoCommit()) {
+            real.rollback();
+            return;
+        }
+        try (Statement rollback = real.createStatement()) {
+            rollback.execute("ROLLBACK");
+        }
+    }
+}
