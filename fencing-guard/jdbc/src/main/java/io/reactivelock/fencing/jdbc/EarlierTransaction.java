@@ -40,7 +40,8 @@ final class EarlierTransaction {
         for (String text : texts) {
             String verb = isSingle(text) ? StatementText.verb(text) : "";
             if (verb.equals("commit") || verb.equals("rollback")) {
-                boolean mayGoOn = !StatementText.endsTransaction(text) || text.toLowerCase(Locale.ROOT).contains("chain");
+                boolean mayGoOn = !StatementText.endsTransaction(text)
+                        || text.toLowerCase(Locale.ROOT).contains("chain");
                 state = mayGoOn ? State.POSSIBLE : State.NONE;
             } else if (!real.getAutoCommit()) {
                 state = State.OPEN;

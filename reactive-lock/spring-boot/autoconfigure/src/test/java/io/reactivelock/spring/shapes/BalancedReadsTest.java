@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
-import reactor.pool.PoolBuilder;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.testservers.PostgresCopy;
 import io.reactivelock.testservers.PostgresServer;
@@ -26,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.pool.PoolBuilder;
 
 /**
  * A pool for reads behind a load balancer. Its first connection leads to a current server, and its second to a standby
@@ -115,10 +115,11 @@ class BalancedReadsTest {
     void checksEachR2dbcConnection(boolean startsOnPrimary) {
         try (TcpProxy balancer = balancer(startsOnPrimary);
                 R2dbcShop shop = new R2dbcShop()) {
-            ConnectionPool reads = new ConnectionPool(ConnectionPoolConfiguration.builder(R2dbcShop.driver(primary.onPort(balancer.port())))
-                    .initialSize(0)
-                    .customizer(PoolBuilder::idleResourceReuseLruOrder)
-                    .build());
+            ConnectionPool reads = new ConnectionPool(
+                    ConnectionPoolConfiguration.builder(R2dbcShop.driver(primary.onPort(balancer.port())))
+                            .initialSize(0)
+                            .customizer(PoolBuilder::idleResourceReuseLruOrder)
+                            .build());
             shop.start(
                     new R2dbcShop.Router(shop.pool(primary), Map.<String, ConnectionFactory>of("reads", reads)), LIMIT);
             Mono.usingWhen(
