@@ -57,7 +57,7 @@ class ShortcutsTest {
 
     @Test
     void aUsualSaleCallsNoGeneralProcedure() {
-        drop(procedures("REGEXP '^fencing_guard_(change|enter|hold|leave)$'"));
+        drop(procedures("REGEXP '^fencing_guard_(change|enter|enter_2|hold|leave)$'"));
         Shop shop = Shop.of(database);
 
         shop.sell(locks);
@@ -73,7 +73,7 @@ class ShortcutsTest {
 
         shop.sell(locks);
         shop.guard().verifySchema().then(shop.guard().createSchema()).block(PATIENCE);
-        drop(List.of("fencing_guard_change"));
+        drop(List.of("fencing_guard_enter"));
         shop.sell(locks);
 
         assertThat(sold()).isEqualTo("2");

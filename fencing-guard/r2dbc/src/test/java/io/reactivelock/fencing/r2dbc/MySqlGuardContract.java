@@ -163,6 +163,13 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    class Takeovers extends MySqlTakeoverContract {
+        Takeovers() {
+            super(pair());
+        }
+    }
+
+    @Nested
     class OwnServers extends MySqlServersContract {
         OwnServers() {
             super(pair());

@@ -90,11 +90,23 @@ final class MySqlEntryCalls {
             Mono<Boolean> needsRow = settings.hasSnapshotIsolation() && !settings.isInCluster()
                     ? fences.releasedTriggers().exist(link, keepsSnapshot)
                     : Mono.just(true);
-            return needsRow.map(needs ->
-                            fences.sql().holdStatement(tokens, needs ? "statement" : "shared", settings.isInCluster()))
-                    .flatMap(call ->
-                            fences.generations().send(link, () -> link.sendPatiently(call), () -> hold("statement")));
+            return needsRow.flatMap(needs -> holdFor(needs ? "statement" : "shared", settings.isInCluster()));
         });
+    }
+
+    /**
+     * Checks the leases before a procedure that is the first statement of its transaction. The check's own transaction
+     * ends if named locks suffice, so that the procedure can choose its isolation level.
+     */
+    Mono<Reply> holdForFirst() {
+        return needsTransaction(true)
+                .hasElement()
+                .flatMap(needs -> needs ? holdForStatement(true) : holdFor("first", false));
+    }
+
+    private Mono<Reply> holdFor(String purpose, boolean isInCluster) {
+        String call = fences.sql().holdStatement(tokens, purpose, isInCluster);
+        return fences.generations().send(link, () -> link.sendPatiently(call), () -> hold("statement"));
     }
 
     /** Checks the leases, and returns the session to auto-commit. Emits false if the schema lacks that procedure. */
@@ -108,10 +120,11 @@ final class MySqlEntryCalls {
     }
 
     /**
-     * Emits the reason for which named locks alone cannot protect a statement on this connection, if there is one. The
-     * session must have no transaction.
+     * Emits the reason for which named locks alone cannot protect a statement on this connection, if there is one.
+     *
+     * @param keepsSnapshot whether a question on this connection would begin the application's transaction
      */
-    Mono<String> needsTransaction() {
+    Mono<String> needsTransaction(boolean keepsSnapshot) {
         return settings().flatMap(settings -> {
             if (settings.isInCluster()) {
                 return Mono.just("the server belongs to a cluster");
@@ -123,7 +136,7 @@ final class MySqlEntryCalls {
                 return Mono.just("a proxy may change the session");
             }
             return fences.releasedTriggers()
-                    .exist(link, false)
+                    .exist(link, keepsSnapshot)
                     .filter(Boolean::booleanValue)
                     .map(exist -> "an enforced table has the triggers of an earlier release");
         });

@@ -8,7 +8,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
-import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
@@ -18,8 +17,6 @@ import reactor.util.Loggers;
  * procedures ignore that switch. Thread-safe.
  */
 final class MySqlGenerations {
-    private static final Logger LOG = Loggers.getLogger(MySqlGenerations.class);
-
     private static final long NEXT_LOOK_SECONDS = 60;
 
     private final MySqlErrors errors;
@@ -62,7 +59,7 @@ final class MySqlGenerations {
 
     private void noteMissing() {
         if (missedAt == null) {
-            LOG.warn("The guard's newest procedures are missing or not granted to this user, so it uses those of an"
+            Loggers.getLogger(MySqlGenerations.class).warn("The guard's newest procedures are missing or not granted to this user, so it uses those of an"
                     + " earlier release. With them, your procedures run inside a transaction, and a write with a token"
                     + " that was never advanced does not stop an earlier holder's procedure. Run createSchema() or its"
                     + " SQL script, and grant EXECUTE on the new procedures");

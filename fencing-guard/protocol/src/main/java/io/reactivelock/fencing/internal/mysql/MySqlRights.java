@@ -6,13 +6,10 @@ import io.reactivelock.fencing.mysql.internal.MySqlSchema;
 import java.util.List;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** The warnings of {@code verifySchema} about rights that only some programs need. They change nothing. */
 final class MySqlRights {
-    private static final Logger LOG = Loggers.getLogger(MySqlRights.class);
-
     /** A right, a statement that needs it, and the calls that send such a statement. */
     private record Right(String name, String statement, String neededBy) {}
 
@@ -65,12 +62,12 @@ final class MySqlRights {
                 .then()
                 .onErrorResume(errors::isRejection, refusal -> {
                     if (errors.lacksRight(refusal)) {
-                        LOG.warn(
+                        Loggers.getLogger(MySqlRights.class).warn(
                                 "The guard's database user lacks the right {}. Grant it if you need {}",
                                 right.name(),
                                 right.neededBy());
                     } else {
-                        LOG.warn("Could not test the guard's right {}: {}", right.name(), refusal.getMessage());
+                        Loggers.getLogger(MySqlRights.class).warn("Could not test the guard's right {}: {}", right.name(), refusal.getMessage());
                     }
                     return Mono.empty();
                 });
@@ -80,7 +77,7 @@ final class MySqlRights {
         return link.send(OF_OTHER_USERS)
                 .map(Reply::texts)
                 .filter(routines -> !routines.isEmpty())
-                .doOnNext(routines -> LOG.warn(
+                .doOnNext(routines -> Loggers.getLogger(MySqlRights.class).warn(
                         "The routines {} run as another user, so the next holder may lack the right to end a session"
                                 + " that has lost its lock inside one. If you call them under a lock, let"
                                 + " fencing_guard_end_entry run as an administrator; see docs/fencing-mysql.md",

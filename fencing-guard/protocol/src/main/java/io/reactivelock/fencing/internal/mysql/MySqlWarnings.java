@@ -2,13 +2,10 @@ package io.reactivelock.fencing.internal.mysql;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** The warnings about statements that cannot behave as on the bare driver. A guard logs each once. Thread-safe. */
 final class MySqlWarnings {
-    private static final Logger LOG = Loggers.getLogger(MySqlWarnings.class);
-
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
     /** Warns that a statement in auto-commit runs inside a transaction of the guard. */
@@ -28,7 +25,7 @@ final class MySqlWarnings {
 
     private void once(String message) {
         if (logged.add(message)) {
-            LOG.warn(message);
+            Loggers.getLogger(MySqlWarnings.class).warn(message);
         }
     }
 }

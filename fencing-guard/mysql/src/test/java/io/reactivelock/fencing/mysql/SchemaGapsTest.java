@@ -1,0 +1,175 @@
+package io.reactivelock.fencing.mysql;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlExtension;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Isolated;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
+
+/** A schema of the previous release and a missing right cause a warning, and the guard works as far as it safely can. */
+@Tag("full")
+@Isolated("replaces the loggers")
+@Execution(ExecutionMode.SAME_THREAD)
+class SchemaGapsTest {
+    @RegisterExtension
+    static final MySqlExtension MYSQL = new MySqlExtension();
+
+    private static final Pattern STATEMENT = Pattern.compile("(?ms)^CREATE .*?(?=^//)");
+    private static final String OUTDATED = "newest procedures are missing";
+    private static final String SALE = "UPDATE stock SET sold = sold + 1";
+    private static final String SWITCH = "CREATE PROCEDURE fencing_guard_ends_no_session() BEGIN END";
+    private static final LockRequest ITEM = LockRequest.of("item").leaseTime(Duration.ofHours(1));
+
+    private final MySqlDatabase database = MYSQL.server().newDatabase();
+    private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
+    private final TestLogger log = new TestLogger();
+    private final FencedShop shop = FencedShop.of(database.r2dbcMariadbUrl());
+    private final R2dbcFencingGuard guard = shop.guard();
+
+    @BeforeEach
+    void installTheRelease() throws IOException {
+        runReleasedScript();
+        database.execute(
+                "CREATE TABLE stock (id INT PRIMARY KEY, sold INT)",
+                "INSERT INTO stock VALUES (1, 0)",
+                "CREATE PROCEDURE transfer() BEGIN START TRANSACTION; " + SALE
+                        + "; INSERT INTO stock VALUES (1, 0); COMMIT; END",
+                "CREATE PROCEDURE sell() " + SALE);
+        Loggers.useCustomLoggers(name -> log);
+    }
+
+    @AfterEach
+    void close() {
+        Loggers.resetLoggerFactory();
+        locks.close().block(PATIENCE);
+    }
+
+    @Test
+    void worksOnTheReleasedSchemaAndWarnsOnce() { // E1, E23
+        FencingToken token = Database.token(2);
+
+        shop.underLock(locks, ITEM, connection -> {
+            List.of(SALE, "CALL sell()").forEach(sql -> FencedShop.run(connection, sql));
+            assertThatThrownBy(() -> FencedShop.run(connection, "CALL transfer()"))
+                    .hasMessageContaining("Duplicate");
+        });
+        guard.advance("other", token).block(PATIENCE);
+        guard.write("other", token, connection -> Database.run(connection, SALE)).block(PATIENCE);
+        guard.fenceOff("other", 2).then(guard.verifySchema()).block(PATIENCE);
+
+        assertThatThrownBy(() -> guard.write("other", token, connection -> Database.run(connection, SALE))
+                        .block(PATIENCE))
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(database.execute("SELECT sold FROM stock")).containsExactly("3");
+        assertThat(log.getErrContent()).containsOnlyOnce(OUTDATED);
+    }
+
+    @Test
+    void refusesTheReleasedSchemaUnderTheSwitchUntilItIsUpgraded() throws IOException { // E13
+        database.execute(SWITCH);
+
+        for (Runnable call : List.<Runnable>of(
+                () -> guard.verifySchema().block(PATIENCE),
+                () -> guard.advance("item", Database.token(1)).block(PATIENCE))) {
+            assertThatThrownBy(call::run)
+                    .isInstanceOf(FencingGuardException.class)
+                    .hasMessageContaining("createSchema()");
+        }
+
+        guard.createSchema().block(PATIENCE);
+        runReleasedScript();
+        guard.verifySchema().then(guard.advance("item", Database.token(1))).block(PATIENCE);
+        assertThat(log.getErrContent()).doesNotContain(OUTDATED);
+    }
+
+    @Test
+    void theUpgradeLeavesEachReleasedProcedureAsAFreshSchemaHasIt() {
+        MySqlDatabase fresh = MYSQL.server().newDatabase();
+
+        guard.createSchema().block(PATIENCE);
+        FencedShop.of(fresh.r2dbcMariadbUrl()).guard().createSchema().block(PATIENCE);
+
+        assertThat(bodies(database)).isEqualTo(bodies(fresh));
+    }
+
+    @Test
+    void namesTheRightsThatOnlySomeProgramsNeed() { // E13
+        MySqlDatabase root = MYSQL.server().rootIn(database);
+        guard.createSchema().then(guard.verifySchema()).block(PATIENCE);
+        assertThat(log.getErrContent()).doesNotContain("right");
+        MySqlDatabase user = MYSQL.server().newUser(database, "SELECT, INSERT, UPDATE, EXECUTE");
+        R2dbcFencingGuard limited = FencedShop.of(user.r2dbcMariadbUrl()).guard();
+
+        limited.verifySchema().block(PATIENCE);
+        assertThat(log.getErrContent())
+                .containsOnlyOnce("lacks the right")
+                .contains("DELETE on fencing_guard_operation", "[sell, transfer] run as another user");
+
+        log.reset();
+        root.execute("ALTER PROCEDURE fencing_guard_end_entry SQL SECURITY DEFINER");
+        limited.verifySchema().block(PATIENCE);
+        assertThat(log.getErrContent()).doesNotContain("another user");
+    }
+
+    @Test
+    void warnsOnceIfProceduresCannotRunInRealAutoCommit() { // W3
+        guard.createSchema().block(PATIENCE);
+        FencedShop several = FencedShop.of(database.r2dbcMariadbUrl().replace("mariadb:", "mariadb:sequential:"));
+
+        shop.underLock(locks, ITEM, connection -> FencedShop.run(connection, "CALL sell()"));
+        assertThat(log.getErrContent()).doesNotContain("inside a transaction of the guard");
+        several.underLock(locks, ITEM, connection -> {
+            FencedShop.run(connection, "CALL sell()");
+            FencedShop.run(connection, "CALL sell()");
+        });
+
+        assertThat(log.getErrContent()).containsOnlyOnce("because the driver may change its session");
+    }
+
+    private static List<String> bodies(MySqlDatabase of) {
+        return of
+                .execute("SELECT ROUTINE_DEFINITION FROM information_schema.ROUTINES"
+                        + " WHERE ROUTINE_SCHEMA = DATABASE() AND ROUTINE_NAME LIKE 'fencing%' ORDER BY ROUTINE_NAME")
+                .stream()
+                .map(body -> body.replaceAll("--.*|\\s", ""))
+                .toList();
+    }
+
+    private void runReleasedScript() throws IOException {
+        try (InputStream script =
+                Objects.requireNonNull(getClass().getResourceAsStream("/released/fencing_guard-1409573e.sql"))) {
+            database.execute(STATEMENT
+                    .matcher(new String(script.readAllBytes(), UTF_8))
+                    .results()
+                    .map(MatchResult::group)
+                    .toArray(String[]::new));
+        }
+    }
+}
