@@ -350,7 +350,11 @@ public final class ApplicationTransaction<C> {
         if (!entries.hasEntered()) {
             return Mono.empty();
         }
-        Mono<Boolean> isConnected = now() - lastUse < TRUSTED_MILLIS
+        // A slow statement is no silence, and a test after each would add to the load of a slow server. Under an ended
+        // lease, its time may have been a pause of this process instead.
+        boolean isTrusted =
+                now() - lastUse < TRUSTED_MILLIS || (link.waits().hasMovedWithin(TRUSTED_MILLIS) && !chain.hasEnded());
+        Mono<Boolean> isConnected = isTrusted
                 ? link.session().isConnected()
                 : link.send("SELECT 1").thenReturn(true).onErrorResume(e -> Mono.just(!link.isUnusable()));
         return isConnected.flatMap(is -> {
