@@ -128,6 +128,7 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
         blocking.runWithLock(request, lease -> {
             try (Connection connection = fenced.getConnection()) {
                 connection.setAutoCommit(false);
+                add(connection);
                 // the write has the row, so the check before the call can only lock the entry of the index
                 guard.write(
                         resource,

@@ -37,7 +37,11 @@ class ProceduresTest {
 
         @Override
         protected void underLock(
-                MySqlDatabase user, boolean severalHosts, LockClient client, LockRequest lock, Consumer<Session> program) {
+                MySqlDatabase user,
+                boolean severalHosts,
+                LockClient client,
+                LockRequest lock,
+                Consumer<Session> program) {
             String url = user.jdbcUrl().replace("jdbc:mariadb:", severalHosts ? balancing : plain);
             DataSource fenced = JdbcFencingGuard.create(
                             new DriverManagerDataSource(url + "&allowMultiQueries=true&useSSL=false"),
@@ -79,7 +83,10 @@ class ProceduresTest {
         }
 
         private static void report(int[] all, Consumer<Long> counts) {
-            Arrays.stream(all).filter(count -> count != Statement.EXECUTE_FAILED).asLongStream().forEach(counts::accept);
+            Arrays.stream(all)
+                    .filter(count -> count != Statement.EXECUTE_FAILED)
+                    .asLongStream()
+                    .forEach(counts::accept);
         }
     }
 

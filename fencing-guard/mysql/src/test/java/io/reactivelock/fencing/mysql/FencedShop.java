@@ -29,8 +29,8 @@ record FencedShop(ConnectionFactory bare, CheckedConnections checked, R2dbcFenci
     void underLock(LockClient locks, LockRequest request, Consumer<Connection> program) {
         Mono<Object> work = Mono.usingWhen(
                 checked.create(bare.create()),
-                connection -> Mono.fromRunnable(() -> program.accept(connection))
-                        .subscribeOn(Schedulers.boundedElastic()),
+                connection ->
+                        Mono.fromRunnable(() -> program.accept(connection)).subscribeOn(Schedulers.boundedElastic()),
                 Connection::close);
         guard.withLock(locks, request, lease -> work).block(PATIENCE);
     }

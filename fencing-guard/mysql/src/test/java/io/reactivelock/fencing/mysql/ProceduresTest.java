@@ -2,15 +2,15 @@ package io.reactivelock.fencing.mysql;
 
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 
+import io.r2dbc.spi.Batch;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Result;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.r2dbc.MySqlProceduresContract;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
-import io.r2dbc.spi.Batch;
-import io.r2dbc.spi.Connection;
-import io.r2dbc.spi.Result;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -32,7 +32,11 @@ class ProceduresTest {
 
         @Override
         protected void underLock(
-                MySqlDatabase user, boolean severalHosts, LockClient client, LockRequest lock, Consumer<Session> program) {
+                MySqlDatabase user,
+                boolean severalHosts,
+                LockClient client,
+                LockRequest lock,
+                Consumer<Session> program) {
             String url = severalHosts ? mariaDbUrl(user).replace("mariadb:", "mariadb:sequential:") : plain.apply(user);
             FencedShop.of(url).underLock(client, lock, connection -> program.accept(new OnConnection(connection)));
         }

@@ -81,7 +81,8 @@ class SchemaGapsTest {
                     .hasMessageContaining("Duplicate");
         });
         guard.advance("other", token).block(PATIENCE);
-        guard.write("other", token, connection -> Database.run(connection, SALE)).block(PATIENCE);
+        guard.write("other", token, connection -> Database.run(connection, SALE))
+                .block(PATIENCE);
         guard.fenceOff("other", 2).then(guard.verifySchema()).block(PATIENCE);
 
         assertThatThrownBy(() -> guard.write("other", token, connection -> Database.run(connection, SALE))

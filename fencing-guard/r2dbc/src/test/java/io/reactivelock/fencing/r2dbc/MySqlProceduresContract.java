@@ -85,7 +85,12 @@ public abstract class MySqlProceduresContract {
         procedure("isolated", "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "START TRANSACTION", A, "COMMIT");
         procedure("by_hand", "SET autocommit = 0", A, FAIL, "COMMIT");
         procedure("tidy", "DO RELEASE_ALL_LOCKS()", "COMMIT");
-        procedure("overtaken", "CALL tidy()", "UPDATE fencing_guard SET token = token + 1 WHERE resource = @lock", A, "COMMIT");
+        procedure(
+                "overtaken",
+                "CALL tidy()",
+                "UPDATE fencing_guard SET token = token + 1 WHERE resource = @lock",
+                A,
+                "COMMIT");
         procedure("only_b", B);
     }
 
@@ -148,11 +153,18 @@ public abstract class MySqlProceduresContract {
         reset();
 
         List<Boolean> succeeded = new ArrayList<>();
-        underLock(database.user(), severalHosts, locks, request, session -> program.forEach(sql -> {
-            Throwable error = catchThrowable(() -> session.run(sql));
-            assertThat(error instanceof FencingGuardException).as("refused: %s", error).isFalse();
-            succeeded.add(error == null);
-        }));
+        underLock(
+                database.user(),
+                severalHosts,
+                locks,
+                request,
+                session -> program.forEach(sql -> {
+                    Throwable error = catchThrowable(() -> session.run(sql));
+                    assertThat(error instanceof FencingGuardException)
+                            .as("refused: %s", error)
+                            .isFalse();
+                    succeeded.add(error == null);
+                }));
 
         assertThat(succeeded).isEqualTo(expected);
         assertThat(stored()).isEqualTo(stored);
@@ -160,16 +172,17 @@ public abstract class MySqlProceduresContract {
 
     @Test
     void reportsAnUnknownOutcomeIfTheFenceRisesPastAProcedure() {
-        for (List<String> program : List.of(
-                List.of("CALL overtaken()"), List.of("SET autocommit = 0", "CALL overtaken()", "COMMIT"))) {
+        for (List<String> program :
+                List.of(List.of("CALL overtaken()"), List.of("SET autocommit = 0", "CALL overtaken()", "COMMIT"))) {
             reset();
 
             assertThatThrownBy(() -> underLock(database.user(), false, locks, request, session -> {
                         session.run("SET @lock = '" + request.name() + "'");
                         program.forEach(session::run);
                     }))
-                    .isInstanceOfSatisfying(FencingGuardException.class, error -> assertThat(error.isOutcomeUnknown())
-                            .isTrue())
+                    .isInstanceOfSatisfying(
+                            FencingGuardException.class,
+                            error -> assertThat(error.isOutcomeUnknown()).isTrue())
                     .hasMessageContaining("RELEASE_ALL_LOCKS");
             assertThat(stored()).containsExactly("1", "0", "0");
         }

@@ -7,6 +7,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlFlavour;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -106,7 +106,8 @@ abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardDatabase> {
 
         run(holder, "CALL fencing_guard_leave()", enter(lease("01".repeat(16))));
         await(next.advance(resource, second));
-        assertThatThrownBy(() -> run(holder, "CALL fencing_guard_hold('" + lease("01".repeat(16)) + "', 'commit', 1, 0)"))
+        assertThatThrownBy(
+                        () -> run(holder, "CALL fencing_guard_hold('" + lease("01".repeat(16)) + "', 'commit', 1, 0)"))
                 .hasMessageContaining("the token is stale");
     }
 
@@ -143,7 +144,8 @@ abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardDatabase> {
                         "ALTER PROCEDURE fencing_guard_end_entry SQL SECURITY DEFINER",
                         "ALTER PROCEDURE fencing_guard_end_check SQL SECURITY DEFINER");
         await(next.with(PATIENT).advance(resource, second));
-        own.limited().execute("CALL fencing_guard_end_entry('" + resource + "', '0', " + idOf(bystander) + ", @outcome)");
+        own.limited()
+                .execute("CALL fencing_guard_end_entry('" + resource + "', '0', " + idOf(bystander) + ", @outcome)");
 
         assertEnded(calling);
         assertEnded(checking);

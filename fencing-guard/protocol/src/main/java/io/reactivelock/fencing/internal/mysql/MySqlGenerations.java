@@ -59,10 +59,12 @@ final class MySqlGenerations {
 
     private void noteMissing() {
         if (missedAt == null) {
-            Loggers.getLogger(MySqlGenerations.class).warn("The guard's newest procedures are missing or not granted to this user, so it uses those of an"
-                    + " earlier release. With them, your procedures run inside a transaction, and a write with a token"
-                    + " that was never advanced does not stop an earlier holder's procedure. Run createSchema() or its"
-                    + " SQL script, and grant EXECUTE on the new procedures");
+            Loggers.getLogger(MySqlGenerations.class)
+                    .warn(
+                            "The guard's newest procedures are missing or not granted to this user, so it uses those of an"
+                                    + " earlier release. With them, your procedures run inside a transaction, and a write with a token"
+                                    + " that was never advanced does not stop an earlier holder's procedure. Run createSchema() or its"
+                                    + " SQL script, and grant EXECUTE on the new procedures");
         }
         missedAt = now();
     }

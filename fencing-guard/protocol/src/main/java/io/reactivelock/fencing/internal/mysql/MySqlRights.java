@@ -62,12 +62,14 @@ final class MySqlRights {
                 .then()
                 .onErrorResume(errors::isRejection, refusal -> {
                     if (errors.lacksRight(refusal)) {
-                        Loggers.getLogger(MySqlRights.class).warn(
-                                "The guard's database user lacks the right {}. Grant it if you need {}",
-                                right.name(),
-                                right.neededBy());
+                        Loggers.getLogger(MySqlRights.class)
+                                .warn(
+                                        "The guard's database user lacks the right {}. Grant it if you need {}",
+                                        right.name(),
+                                        right.neededBy());
                     } else {
-                        Loggers.getLogger(MySqlRights.class).warn("Could not test the guard's right {}: {}", right.name(), refusal.getMessage());
+                        Loggers.getLogger(MySqlRights.class)
+                                .warn("Could not test the guard's right {}: {}", right.name(), refusal.getMessage());
                     }
                     return Mono.empty();
                 });
@@ -77,11 +79,12 @@ final class MySqlRights {
         return link.send(OF_OTHER_USERS)
                 .map(Reply::texts)
                 .filter(routines -> !routines.isEmpty())
-                .doOnNext(routines -> Loggers.getLogger(MySqlRights.class).warn(
-                        "The routines {} run as another user, so the next holder may lack the right to end a session"
-                                + " that has lost its lock inside one. If you call them under a lock, let"
-                                + " fencing_guard_end_entry run as an administrator; see docs/fencing-mysql.md",
-                        routines))
+                .doOnNext(routines -> Loggers.getLogger(MySqlRights.class)
+                        .warn(
+                                "The routines {} run as another user, so the next holder may lack the right to end a session"
+                                        + " that has lost its lock inside one. If you call them under a lock, let"
+                                        + " fencing_guard_end_entry run as an administrator; see docs/fencing-mysql.md",
+                                routines))
                 .then();
     }
 }
