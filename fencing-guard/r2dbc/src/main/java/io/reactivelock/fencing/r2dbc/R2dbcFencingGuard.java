@@ -85,8 +85,9 @@ public interface R2dbcFencingGuard extends FencingGuard {
     Mono<Void> createSchema();
 
     /**
-     * Verifies that the session finds all tables and functions that this version of the guard needs. Takes one round
-     * trip, changes nothing, and needs no privilege on these objects.
+     * Verifies that the session finds all tables and functions that this version of the guard needs, and that the
+     * triggers of the fences are enabled. Changes nothing, and needs no privilege on these objects. A missing right
+     * that only some programs need causes a warning.
      *
      * <p>An object can be missing before the first {@link #createSchema} or after a library upgrade. The call then
      * signals a permanent {@link FencingGuardException} that names the object and the remedy. A transient exception

@@ -177,10 +177,12 @@ enum SqlSchema {
         return isOfMySql(failure) ? Integer.toString(reply.getErrorCode()) : Objects.toString(reply.getSQLState(), "");
     }
 
-    /** PostgreSQL has no error numbers. Only MySQL's guard finds a missing object without an error of the server. */
+    /** PostgreSQL has no error numbers. A guard that finds a gap without an error of the server names PostgreSQL. */
     private static boolean isOfMySql(Throwable failure) {
         SQLException reply = reply(failure);
-        return failure.getCause() == null || (reply != null && reply.getErrorCode() > 0);
+        return failure.getCause() == null
+                ? !String.valueOf(failure.getMessage()).contains("script for PostgreSQL")
+                : reply != null && reply.getErrorCode() > 0;
     }
 
     /** Returns the server's error in the form of JDBC, whichever driver has received it. */
