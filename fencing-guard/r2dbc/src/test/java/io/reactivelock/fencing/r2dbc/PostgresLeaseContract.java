@@ -133,6 +133,9 @@ public abstract class PostgresLeaseContract {
             assertThat(session.ask(UNITS)).isEqualTo("99");
             session.ask(SELL);
             assertThat(database.number(UNITS)).as("before the commit").isEqualTo(99);
+            assertThat(session.ask("SELECT pg_advisory_unlock_shared(fencing_guard_key('a'))::text"))
+                    .as("a lock of the session, which would fail PREPARE TRANSACTION")
+                    .isEqualTo("false");
             session.commit();
         });
 

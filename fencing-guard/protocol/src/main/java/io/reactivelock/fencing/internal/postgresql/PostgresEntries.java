@@ -307,7 +307,11 @@ final class PostgresEntries implements Entries {
 
     @Override
     public Mono<Void> check() {
-        return link.sendPatiently(entry()).onErrorMap(this::ofCheck).then();
+        // The transaction's entry replaces the one from before a LOCK TABLE. PREPARE TRANSACTION would refuse both.
+        Sql sql = sessionEntry.mayBeHeld() && !runsAlone
+                ? sessionEntry.unlocking(entering(new PostgresScript())).toSql(false)
+                : entry();
+        return link.sendPatiently(sql).onErrorMap(this::ofCheck).then();
     }
 
     /**

@@ -73,9 +73,11 @@ final class PostgresFences implements Fences {
     public Mono<Void> createSchema() {
         FenceCall call = fence.createSchema();
         InstalledSchema schema = dialect.schema();
-        return committed(call)
-                .doOnSuccess(created -> schema.upgraded())
-                .then(runner.ask(call.what(), schema::warnOfGaps));
+        return runner.committed(
+                call.what(),
+                link -> commit(link, call)
+                        .doOnNext(created -> schema.upgraded())
+                        .then(schema.warnOfGaps(link)));
     }
 
     @Override

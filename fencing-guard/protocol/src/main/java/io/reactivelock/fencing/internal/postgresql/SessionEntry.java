@@ -51,14 +51,19 @@ final class SessionEntry {
                         reply.rows().get(reply.rows().size() - 1).get(0)));
     }
 
+    /** Adds the calls that release the session's locks. It must still leave, because a rollback restores its note. */
+    PostgresScript unlocking(PostgresScript script) {
+        leases.forEach(lease -> script.add(LEAVE, lease.subList(0, 1)));
+        return script;
+    }
+
     /**
      * Leaves and commits. After an error, the entry may remain.
      *
      * @param begun a script that leaves a transaction of the guard open
      */
     Mono<Void> leave(PostgresScript begun) {
-        leases.forEach(lease -> begun.add(LEAVE, lease.subList(0, 1)));
-        return link.send(begun.add("COMMIT").toSql(false))
+        return link.send(unlocking(begun).add("COMMIT").toSql(false))
                 .doOnNext(left -> mayBeHeld = false)
                 .then();
     }
