@@ -295,9 +295,9 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
 
         @Test
         void keepsAFloorAfterARaiseAndACleanUp() { // E12, E19
-            MySqlGuardDatabase other = empty();
+            MySqlGuardDatabase other = another();
             GuardSubject restored = single(other);
-            await(restored.createSchema().then(restored.advance("old", token(5))));
+            await(restored.advance("old", token(5)));
 
             other.user().execute("SET sql_safe_updates = 1", "CALL fencing_guard_raise(10)");
             assertStale(restored.advance("old", token(10)), 10);

@@ -600,7 +600,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
 
         @Test
         void noticesAndReplacesTheTriggersOfADroppedUser() { // E17
-            MySqlGuardDatabase own = empty();
+            MySqlGuardDatabase own = database.another();
             GuardSubject next = enforcedByAnotherUser(own, "DROP USER %s", "('a', 0)");
 
             assertFails(next.verifySchema(), Kind.PERMANENT, "stock", "call enforce again");
@@ -614,14 +614,14 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
 
         @Test
         void noticesTheTriggersOfAUserWithoutRights() { // E17
-            GuardSubject next = enforcedByAnotherUser(empty(), "REVOKE ALL, GRANT OPTION FROM %s", "('a', 0)");
+            GuardSubject next = enforcedByAnotherUser(database.another(), "REVOKE ALL, GRANT OPTION FROM %s", "('a', 0)");
 
             assertFails(next.verifySchema(), Kind.PERMANENT, "call enforce again");
         }
 
         @Test
         void replacesTheTriggersOfAnotherUserOnAnEmptyTable() { // E17
-            GuardSubject next = enforcedByAnotherUser(empty(), "DROP USER %s");
+            GuardSubject next = enforcedByAnotherUser(database.another(), "DROP USER %s");
 
             await(Flux.range(0, 3).flatMap(each -> next.enforce("stock", "sku")).then());
 
@@ -631,7 +631,7 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
 
         @Test
         void keepsTheWorkingTriggersOfAnotherUser() { // E17
-            MySqlGuardDatabase own = empty();
+            MySqlGuardDatabase own = database.another();
             GuardSubject next = enforcedByAnotherUser(own, "SHOW GRANTS FOR %s", "('a', 0)");
             List<String> triggers = own.root().execute(TRIGGERS);
 
@@ -645,10 +645,10 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
          */
         private GuardSubject enforcedByAnotherUser(MySqlGuardDatabase own, String change, String... rows) {
             GuardSubject next = opened(own.owner(), Map.of());
-            await(next.createSchema().then(next.advance("a", token)));
+            await(next.advance("a", token));
             own.execute("CREATE TABLE stock (sku VARCHAR(9) PRIMARY KEY, amount INT)");
             Stream.of(rows).forEach(row -> own.execute("INSERT INTO stock VALUES " + row));
-            MySqlDatabase user = own.server().newUser(own.user(), "ALL");
+            MySqlDatabase user = own.server().direct().newUser(own.user(), "ALL");
             String account = "'" + user.username() + "'@'%'";
             own.root().execute("GRANT SUPER ON *.* TO " + account); // for a server with a binary log
             await(single(new MySqlGuardDatabase(own.server(), user, own.root(), own.url()))

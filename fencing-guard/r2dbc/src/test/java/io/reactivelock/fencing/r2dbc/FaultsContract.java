@@ -411,9 +411,9 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         @ParameterizedTest
         @ValueSource(ints = {1037, 1038, 1041, 1114})
         void replacesTheConnectionAfterALackOfMemoryOrSpace(int number) { // E9, G10
-            MySqlGuardDatabase there = empty();
+            MySqlGuardDatabase there = another();
             GuardSubject starved = single(there);
-            await(starved.createSchema().then(starved.advance(resource, first)));
+            await(starved.advance(resource, first));
             long session = sessionOf(starved);
             there.root()
                     .execute("CREATE TRIGGER failing BEFORE UPDATE ON fencing_guard FOR EACH ROW"

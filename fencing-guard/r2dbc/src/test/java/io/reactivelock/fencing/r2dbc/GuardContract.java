@@ -112,6 +112,11 @@ public abstract class GuardContract<D extends GuardDatabase> {
         return (D) database.empty();
     }
 
+    @SuppressWarnings("unchecked") // each database returns its own type
+    final D another() {
+        return (D) database.another();
+    }
+
     /** Returns a guard with the right to create triggers. */
     @SuppressWarnings("unchecked") // each database returns its own type
     final GuardSubject owner() {

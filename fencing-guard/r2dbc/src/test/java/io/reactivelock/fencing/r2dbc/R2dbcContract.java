@@ -44,12 +44,12 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
 
     /** Compares an application's write under a lease with a transaction that has no lease. */
     final void assertLeasedRoundTrips(boolean isEnforced, int moreForAnIsolationLevel) {
-        D own = empty();
+        D own = another();
         own.execute("CREATE TABLE leased (name varchar(80))");
         TcpProxy proxy = proxy();
         R2dbcSubject distant = (R2dbcSubject) opened(own, proxy.host(), proxy.port(), 1, Map.of());
         CheckedConnections checked = new CheckedConnections(distant.pool(), context -> null);
-        await(distant.createSchema().then(isEnforced ? distant.guard().enforce("leased", "name") : Mono.empty()));
+        await(isEnforced ? distant.guard().enforce("leased", "name") : Mono.empty());
         LockClient locks = LockClient.create(InMemoryLockBackend.create());
         Lease lease = Objects.requireNonNull(
                 await(locks.acquire(LockRequest.of(resource).leaseTime(Duration.ofHours(1)))));
@@ -67,8 +67,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         RoundTrips trips = new RoundTrips(proxy);
         try {
             // BEGIN, a statement and COMMIT, and the cost of borrowing, which depends on the driver
-            int limit = 2
-                    + trips.fewest(
+            int limit = 2 + RoundTrips.OF_A_LATE_COMMIT + trips.fewest(
                             1,
                             () -> Mono.usingWhen(
                                     distant.pool().create(),
@@ -86,7 +85,7 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
             int ofDriver = trips.fewest(3, () -> Mono.usingWhen(distant.pool().create(), bare, Connection::close));
             Mono<Void> call = Mono.usingWhen(checked.create(distant.pool().create()), isolated, Connection::close)
                     .contextWrite(Context.of(Lease.class, lease));
-            int most = ofDriver + moreForAnIsolationLevel;
+            int most = ofDriver + moreForAnIsolationLevel + RoundTrips.OF_A_LATE_COMMIT;
             assertThat(trips.fewest(most, () -> call)).isBetween(3, most);
         } finally {
             await(locks.close());
@@ -160,9 +159,9 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
     @EnumSource
     void acceptsANestedCallForAnotherResourceOrDatabase(Call nested) { // E21
         String other = Database.resource();
-        R2dbcFencingGuard elsewhere = ((R2dbcSubject) single(empty())).guard();
+        R2dbcFencingGuard elsewhere = ((R2dbcSubject) single(another())).guard();
         await(r2dbc.advance(resource, first).then(r2dbc.advance(other, first)));
-        await(elsewhere.createSchema().then(elsewhere.advance(resource, first)));
+        await(elsewhere.advance(resource, first));
 
         await(r2dbc.write(
                         resource,

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.r2dbc;
 
 import static io.reactivelock.fencing.r2dbc.GuardContract.await;
 
+import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +11,12 @@ import reactor.core.publisher.Mono;
 
 /** The counter of the round trips through a proxy. */
 public record RoundTrips(TcpProxy proxy) {
+    /**
+     * The guard asks whether an application's session still exists if its last statement began 500 ms or more before
+     * the commit. With delayed replies that is always so, and costs this many round trips.
+     */
+    public static final int OF_A_LATE_COMMIT = ReplyDelay.isSet() ? 1 : 0;
+
     /** The time for the rest of a pipeline to arrive. A later part counts as a round trip, so the test tries again. */
     private static final Duration SETTLE = Duration.ofMillis(15);
 

@@ -114,9 +114,9 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
     @Test
     @Tag("nightly")
     void storesTheLongestResultOnAServerWithDefaultSettings() { // T9
-        D other = empty();
+        D other = another();
         GuardSubject roomy = single(other);
-        await(roomy.createSchema());
+        
         if (other instanceof MySqlGuardDatabase) {
             other.execute(WIDEN);
         }
