@@ -614,7 +614,8 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
 
         @Test
         void noticesTheTriggersOfAUserWithoutRights() { // E17
-            GuardSubject next = enforcedByAnotherUser(database.another(), "REVOKE ALL, GRANT OPTION FROM %s", "('a', 0)");
+            GuardSubject next =
+                    enforcedByAnotherUser(database.another(), "REVOKE ALL, GRANT OPTION FROM %s", "('a', 0)");
 
             assertFails(next.verifySchema(), Kind.PERMANENT, "call enforce again");
         }

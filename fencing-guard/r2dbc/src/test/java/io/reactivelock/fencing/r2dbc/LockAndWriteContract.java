@@ -138,6 +138,49 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
         assertThat(database.number(amount())).isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void beginsNoCommitAfterItHasReportedALostLease(boolean isOneCall) { // B7
+        LockRequest renewing = request.renewalInterval(Duration.ofMillis(50));
+        GuardSubject one = single(database);
+        Sinks.Empty<Void> end = Sinks.empty();
+        Mono<String> sale = open(
+                work -> isOneCall
+                        ? one.lockAndWrite(locks, renewing, work)
+                        : one.withLock(locks, renewing, token -> one.write(resource, token, work)),
+                end);
+
+        backend.held.clear();
+        assertThat(failure(sale)).isInstanceOf(LeaseLostException.class);
+        end.tryEmitEmpty();
+
+        // The pool has one connection, so this read follows the end of the transaction.
+        Long stored = await(borrowing(one, session -> session.number(countWritten())));
+        assertThat(stored).isZero();
+    }
+
+    @Test
+    void startsNoWriteAfterItHasReportedALostLease() { // B7
+        Sinks.Empty<Void> begun = Sinks.empty();
+        Sinks.Empty<Void> resume = Sinks.empty();
+        Sinks.Empty<Void> ended = Sinks.empty();
+        Mono<Void> sale = start(guard.withLock(
+                locks,
+                request.renewalInterval(Duration.ofMillis(50)),
+                token -> resume.asMono()
+                        .doOnSubscribe(waiting -> begun.tryEmitEmpty())
+                        .then(Mono.defer(() -> guard.write(resource, token, this::insert)))
+                        .doFinally(signal -> ended.tryEmitEmpty())));
+        await(begun.asMono());
+
+        backend.held.clear();
+        assertThat(failure(sale)).isInstanceOf(LeaseLostException.class);
+        resume.tryEmitEmpty();
+
+        await(ended.asMono());
+        assertThat(written()).isZero();
+    }
+
     Mono<Long> addOne(GuardSession connection) {
         return connection
                 .number(amount())

@@ -67,7 +67,9 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
         RoundTrips trips = new RoundTrips(proxy);
         try {
             // BEGIN, a statement and COMMIT, and the cost of borrowing, which depends on the driver
-            int limit = 2 + RoundTrips.OF_A_LATE_COMMIT + trips.fewest(
+            int limit = 2
+                    + RoundTrips.OF_A_LATE_COMMIT
+                    + trips.fewest(
                             1,
                             () -> Mono.usingWhen(
                                     distant.pool().create(),

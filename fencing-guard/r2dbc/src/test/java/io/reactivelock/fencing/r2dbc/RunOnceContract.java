@@ -116,7 +116,7 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
     void storesTheLongestResultOnAServerWithDefaultSettings() { // T9
         D other = another();
         GuardSubject roomy = single(other);
-        
+
         if (other instanceof MySqlGuardDatabase) {
             other.execute(WIDEN);
         }
