@@ -91,7 +91,7 @@ final class Place {
     private final Places places;
     private final QueueRequests requests;
     private final String lockName;
-    private final Holder holder;
+    final Holder holder;
     private final Sinks.One<Mono<Boolean>> ended = Sinks.one();
 
     // Guarded by this

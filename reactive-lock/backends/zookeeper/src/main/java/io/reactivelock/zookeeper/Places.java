@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.zookeeper.KeeperException.NoNodeException;
 import org.jspecify.annotations.Nullable;
@@ -85,29 +86,45 @@ final class Places {
                 held.put(lease.node(), place);
             }
         }
+        Set<Holder> confirmed = ConcurrentHashMap.newKeySet();
         return Flux.fromIterable(held.entrySet())
                 .buffer(CONFIRMED_AT_ONCE)
-                .concatMap(this::confirm)
+                .concatMap(some -> confirm(some, confirmed))
                 .thenMany(Flux.fromIterable(renewals))
-                .map(renewal -> result(renewal, held, askedAt))
+                .map(renewal -> confirmed.contains(renewal.holder()) && isOver(renewal, askedAt)
+                        ? new RenewalResult.Renewed(renewal.holder(), renewal.leaseTime())
+                        : result(renewal, held, askedAt))
                 .collectList();
     }
 
     /** Has a quorum confirm that the nodes, and so the session, exist. Repeats the request without a missing node. */
-    private Mono<Void> confirm(List<Map.Entry<OwnNode, Place>> held) {
+    private Mono<Void> confirm(List<Map.Entry<OwnNode, Place>> held, Set<Holder> confirmed) {
         if (held.isEmpty()) {
             return Mono.empty();
         }
         long sentAt = expiry.now();
         return requests.confirm(held.stream().map(Map.Entry::getKey).toList())
-                .doOnNext(exist -> held.forEach(lease -> lease.getValue().onRenewalConfirmed(sentAt)))
+                .doOnNext(exist -> held.forEach(lease -> {
+                    lease.getValue().onRenewalConfirmed(sentAt);
+                    confirmed.add(lease.getValue().holder);
+                }))
                 .then()
                 .onErrorResume(NoNodeException.class, missing -> {
                     tellOwner(missing.getPath(), true);
-                    return confirm(held.stream()
-                            .filter(lease -> !lease.getKey().path().equals(missing.getPath()))
-                            .toList());
+                    return confirm(
+                            held.stream()
+                                    .filter(lease -> !lease.getKey().path().equals(missing.getPath()))
+                                    .toList(),
+                            confirmed);
                 });
+    }
+
+    /**
+     * Returns whether the renewed lease has ended before its reply, as the rest of a minimum hold time can. The renewal
+     * has succeeded all the same, and gives its holder no further validity. (C10)
+     */
+    private boolean isOver(Renewal renewal, long askedAt) {
+        return expiry.now() - askedAt >= renewal.leaseTime().toNanos();
     }
 
     private RenewalResult result(Renewal renewal, Map<OwnNode, Place> renewed, long askedAt) {
