@@ -35,7 +35,7 @@ public final class ClusterQuestion implements Question {
     @Override
     public QuestionResult answer(Bench bench) {
         bench.progress().accept("ClusterWaiters");
-        double calls = ClusterWaiters.callsPerSecond(WAITERS, Subject.LEASE_TIME);
+        double calls = ClusterWaiters.callsPerSecond(WAITERS, Subject.LEASE_TIME, Subject.LEASE_TIME);
         return new QuestionResult.Builder(this)
                 .figure("10,000 waiters", "calls/s", Subject.REACTIVE_LOCK.title(), calls)
                 .note("One client holds the locks in a Cluster of three masters, and another waits for all of them.")

@@ -20,7 +20,7 @@ final class ClusterWaiters {
     private ClusterWaiters() {}
 
     /** Returns the commands per second of both clients to all nodes, except the renewals. */
-    static double callsPerSecond(int count, Duration leaseTime) {
+    static double callsPerSecond(int count, Duration leaseTime, Duration period) {
         AtomicLong calls = new AtomicLong();
         try (RedisCluster cluster = RedisCluster.start();
                 RedisStats first = new RedisStats(cluster.uri(0));
@@ -28,14 +28,15 @@ final class ClusterWaiters {
                 RedisStats third = new RedisStats(cluster.uri(2));
                 RedisClusterClient holder = counting(cluster.uri(0), calls);
                 RedisClusterClient waiting = counting(cluster.uri(0), calls);
-                WaitedLocks locks = new WaitedLocks(client(holder), client(waiting), count, leaseTime)) {
+                WaitedLocks locks =
+                        new WaitedLocks(client(holder), client(waiting), count, leaseTime, period.dividedBy(3))) {
             List<RedisStats> nodes = List.of(first, second, third);
             locks.hold();
             locks.enter(nodes);
-            Mono.delay(leaseTime).block(); // lets the waiters' one-time work end
+            Mono.delay(period).block(); // lets the waiters' one-time work end
             long before = callsButRenewals(calls, nodes);
             long begun = System.nanoTime();
-            Mono.delay(leaseTime).block();
+            WaitedLocks.awaitPeriods(period, () -> callsButRenewals(calls, nodes) > before);
             double perSecond = (callsButRenewals(calls, nodes) - before) * 1e9 / (System.nanoTime() - begun);
             locks.verify();
             return perSecond;

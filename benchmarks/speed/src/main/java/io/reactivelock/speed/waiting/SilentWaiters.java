@@ -24,15 +24,16 @@ record SilentWaiters(double callsPerSecond, double cpuPercent, double freeCycleR
 
     private record Usage(double calls, double cpuPercent) {}
 
-    static SilentWaiters measure(String uri, int count, Duration leaseTime, RedisStats redis) {
+    /** Measures for periods of three renewal intervals. */
+    static SilentWaiters measure(String uri, int count, Duration leaseTime, Duration period, RedisStats redis) {
         LockClient waiting = client(uri);
-        try (WaitedLocks locks = new WaitedLocks(client(uri), waiting, count, leaseTime)) {
+        try (WaitedLocks locks = new WaitedLocks(client(uri), waiting, count, leaseTime, period.dividedBy(3))) {
             locks.hold();
-            Usage without = usage(redis, leaseTime.dividedBy(3));
+            Usage without = usage(redis, period.dividedBy(3), Double.NEGATIVE_INFINITY);
             locks.enter(List.of(redis));
-            Mono.delay(leaseTime).block(); // lets the waiters' one-time work end
-            Usage with = usage(redis, leaseTime);
-            double freeCycleRatio = freeCycleRatio(uri, waiting, leaseTime.dividedBy(3));
+            Mono.delay(period).block(); // lets the waiters' one-time work end
+            Usage with = usage(redis, period, without.calls);
+            double freeCycleRatio = freeCycleRatio(uri, waiting, period.dividedBy(3));
             locks.verify();
             return new SilentWaiters(with.calls - without.calls, with.cpuPercent - without.cpuPercent, freeCycleRatio);
         }
@@ -43,11 +44,12 @@ record SilentWaiters(double callsPerSecond, double cpuPercent, double freeCycleR
     }
 
     /** Measures the server load for whole renewal intervals, during which all leases are renewed equally often. */
-    private static Usage usage(RedisStats redis, Duration time) {
+    private static Usage usage(RedisStats redis, Duration time, double callsAbove) {
         long calls = callsButRenewals(redis);
         double cpu = redis.cpuSeconds();
         long begun = System.nanoTime();
-        Mono.delay(time).block();
+        WaitedLocks.awaitPeriods(
+                time, () -> (callsButRenewals(redis) - calls) * 1e9 / (System.nanoTime() - begun) > callsAbove);
         double seconds = (System.nanoTime() - begun) / 1e9;
         return new Usage((callsButRenewals(redis) - calls) / seconds, 100 * (redis.cpuSeconds() - cpu) / seconds);
     }

@@ -65,6 +65,6 @@ public final class WaitingQuestion implements Question {
     private static SilentWaiters measure(Bench bench, RedisStats redis, int count) {
         bench.progress().accept("SilentWaiters-" + count);
         redis.flush();
-        return SilentWaiters.measure(bench.redis(), count, Subject.LEASE_TIME, redis);
+        return SilentWaiters.measure(bench.redis(), count, Subject.LEASE_TIME, Subject.LEASE_TIME, redis);
     }
 }

@@ -12,13 +12,14 @@ import org.junit.jupiter.api.Test;
 @Tag("nightly")
 class WaitersTest {
     private static final int WAITERS = 1_000;
-    private static final Duration LEASE_TIME = Duration.ofSeconds(12);
+    private static final Duration LEASE_TIME = Duration.ofMinutes(10);
+    private static final Duration PERIOD = Duration.ofSeconds(6);
 
     @Test
     void measuresWaitersOnOneServer() {
         try (RedisServer server = RedisServer.start();
                 RedisStats redis = new RedisStats(server.uri())) {
-            SilentWaiters measured = SilentWaiters.measure(server.uri(), WAITERS, LEASE_TIME, redis);
+            SilentWaiters measured = SilentWaiters.measure(server.uri(), WAITERS, LEASE_TIME, PERIOD, redis);
 
             assertThat(measured.callsPerSecond()).isPositive();
             assertThat(measured.freeCycleRatio()).isPositive();
@@ -27,6 +28,6 @@ class WaitersTest {
 
     @Test
     void countsTheCallsOfWaitersInACluster() {
-        assertThat(ClusterWaiters.callsPerSecond(WAITERS, LEASE_TIME)).isPositive();
+        assertThat(ClusterWaiters.callsPerSecond(WAITERS, LEASE_TIME, PERIOD)).isPositive();
     }
 }
