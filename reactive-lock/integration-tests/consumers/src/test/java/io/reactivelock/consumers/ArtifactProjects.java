@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.maven.shared.invoker.MavenInvocationException;
@@ -14,6 +16,9 @@ import org.apache.maven.shared.invoker.MavenInvocationException;
  * joined by {@code +}. Its program, if it has one, is in {@code src/test/programs}.
  */
 final class ArtifactProjects {
+    /** The project of the README's program. */
+    static final String README = "reactive-lock-redis+fencing-guard";
+
     private static final Path PROGRAMS = Path.of("src", "test", "programs");
 
     private static final List<String> NETWORKED = List.of(
@@ -27,24 +32,30 @@ final class ArtifactProjects {
             "fencing-guard",
             "vertx-adapter-pg-guard");
 
-    private static List<String> resolved = List.of();
+    private static final Set<String> RESOLVED = new HashSet<>();
 
     private ArtifactProjects() {}
 
-    /** Returns all projects. The first call lets Maven find their dependencies. */
-    static synchronized List<String> resolved() throws IOException, MavenInvocationException {
-        if (resolved.isEmpty()) {
-            TreeSet<String> all = new TreeSet<>(UserProjects.published());
-            all.addAll(withProgram());
-            all.addAll(pairs());
-            for (String project : all) {
+    static List<String> all() throws IOException {
+        Set<String> all = new TreeSet<>(UserProjects.published());
+        all.addAll(withProgram());
+        all.addAll(pairs());
+        return List.copyOf(all);
+    }
+
+    /** Lets one run of Maven find the dependencies of those projects that have none yet. */
+    static synchronized List<String> resolved(List<String> projects) throws IOException, MavenInvocationException {
+        List<String> missing =
+                projects.stream().filter(project -> !RESOLVED.contains(project)).toList();
+        if (!missing.isEmpty()) {
+            for (String project : missing) {
                 Path more = PROGRAMS.resolve(project).resolve("dependencies.xml");
                 UserProjects.writePom(project, Files.exists(more) ? Files.readString(more) : "");
             }
-            UserProjects.resolve("artifacts", List.copyOf(all));
-            resolved = List.copyOf(all);
+            UserProjects.resolve("artifacts", missing);
+            RESOLVED.addAll(missing);
         }
-        return resolved;
+        return projects;
     }
 
     static List<String> withProgram() throws IOException {

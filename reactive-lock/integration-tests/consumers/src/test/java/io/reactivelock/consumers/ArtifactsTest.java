@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.maven.shared.invoker.MavenInvocationException;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -34,20 +33,11 @@ class ArtifactsTest {
             "reactive-lock-spring-boot-starter-jdbc",
             "reactive-lock-spring-boot-test");
 
-    private static List<String> published;
-    private static List<String> projects;
-
-    @BeforeAll
-    static void resolve() throws IOException, MavenInvocationException {
-        published = UserProjects.published();
-        projects = ArtifactProjects.resolved();
-    }
-
     @Test
     @DisplayName("has a program for each artifact that runs alone")
     void hasAProgramForEachArtifact() throws IOException {
         List<String> programs = ArtifactProjects.withProgram();
-        assertThat(published)
+        assertThat(UserProjects.published())
                 .hasSizeGreaterThan(30)
                 .filteredOn(artifact -> !IN_APPLICATIONS.contains(artifact) && !artifact.contains("-requires-"))
                 .allMatch(artifact -> programs.stream()
@@ -60,10 +50,20 @@ class ArtifactsTest {
         assertThat(UserProjects.groups()).containsExactly("io.reactivelock");
     }
 
+    @Test
+    @DisplayName("gets versions that fit together for the README's program")
+    void getsCompatibleVersionsForTheReadme() throws IOException, MavenInvocationException {
+        ArtifactProjects.resolved(List.of(ArtifactProjects.README));
+
+        assertThat(DependencyTree.conflicts(UserProjects.tree(ArtifactProjects.README)))
+                .isEmpty();
+    }
+
     @TestFactory
+    @Tag("nightly")
     @DisplayName("gets versions that fit together:")
-    Stream<DynamicTest> getsCompatibleVersions() {
-        return projects.stream()
+    Stream<DynamicTest> getsCompatibleVersions() throws IOException, MavenInvocationException {
+        return ArtifactProjects.resolved(ArtifactProjects.all()).stream()
                 .map(project -> dynamicTest(
                         project,
                         () -> assertThat(DependencyTree.conflicts(UserProjects.tree(project)))
@@ -73,8 +73,8 @@ class ArtifactsTest {
     @TestFactory
     @Tag("nightly")
     @DisplayName("runs:")
-    Stream<DynamicTest> runsTheCurrentAndTheReleasedPrograms() throws IOException {
-        return ArtifactProjects.withProgram().stream()
+    Stream<DynamicTest> runsTheCurrentAndTheReleasedPrograms() throws IOException, MavenInvocationException {
+        return ArtifactProjects.resolved(ArtifactProjects.withProgram()).stream()
                 .map(project -> dynamicTest(project, () -> {
                     for (String program : versionsOf(project)) {
                         assertThat(Program.of(project)

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.maven.shared.invoker.MavenInvocationException;
@@ -50,7 +52,9 @@ class ModulePathTest {
 
     @BeforeAll
     static void resolve() throws IOException, MavenInvocationException {
-        ArtifactProjects.resolved();
+        Set<String> projects = new TreeSet<>(ArtifactProjects.withProgram());
+        projects.addAll(List.of(ArtifactProjects.README, "reactive-lock-kotlin"));
+        ArtifactProjects.resolved(List.copyOf(projects));
     }
 
     static List<String> otherProjects() throws IOException {
@@ -67,7 +71,7 @@ class ModulePathTest {
     @Test
     @DisplayName("runs the README's program")
     void runsTheReadme() throws Exception {
-        assertThat(Program.of("reactive-lock-redis+fencing-guard").runAsModule("Shop", ReadmeTest.program()))
+        assertThat(Program.of(ArtifactProjects.README).runAsModule("Shop", ReadmeTest.program()))
                 .contains("Sold: 1\n");
     }
 
