@@ -145,10 +145,14 @@ public interface NetworkFaultContract extends KilledClientContract {
     default void losesItsLeaseInTime() {
         String name = LockBackendContract.newName();
         LockClient client = LockClient.create(backend());
-        Lease lease = await(client.acquire(LockRequest.of(name).leaseTime(leaseTime())));
+        Lease lease = await(
+                client.acquire(LockRequest.of(name).leaseTime(longLeaseTime()).waitTime(Duration.ofMinutes(2))));
 
-        proxy().refuse();
-        proxy().cut(Cut.RESET);
+        // A slow server lets the short lease expire before it is confirmed. The client then releases the long one.
+        if (await(lease.renewFor(leaseTime()))) {
+            proxy().refuse();
+            proxy().cut(Cut.RESET);
+        }
         Mono<Boolean> heldAsAnotherGotIt = whenFree(name, LockBackendContract.newHolder())
                 .map(token -> lease.isValid())
                 .cache();

@@ -11,6 +11,9 @@ import java.time.Duration;
 public final class ReplyDelay {
     private static final String PROPERTY = "reactivelock.delay";
 
+    /** These threads only wait, so their number does not depend on the cores. */
+    private static final int LISTENERS = 32;
+
     private ReplyDelay() {}
 
     /** {@return whether the shared servers delay their replies} */
@@ -52,6 +55,7 @@ public final class ReplyDelay {
     static TcpProxy before(String host, int port) {
         TcpProxy proxy = TcpProxy.to(host, port);
         proxy.delayReplies(delay());
+        proxy.addListeners(LISTENERS);
         return proxy;
     }
 

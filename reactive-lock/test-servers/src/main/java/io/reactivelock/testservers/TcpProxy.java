@@ -68,6 +68,13 @@ public final class TcpProxy implements TcpFaults, AutoCloseable {
         }
     }
 
+    /** Accepts on further threads, for hundreds of clients at once: a busy machine is slow to start their threads. */
+    void addListeners(int count) {
+        for (int i = 0; i < count; i++) {
+            Threads.daemon("tcp-proxy listener", this::listen);
+        }
+    }
+
     private void listen() {
         while (!listener.isClosed()) {
             try {

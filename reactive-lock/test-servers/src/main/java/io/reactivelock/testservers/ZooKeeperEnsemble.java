@@ -82,6 +82,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
     public static ZooKeeperEnsemble start(int members, Map<String, String> settings) {
         Map<String, Object> all = new HashMap<>(Map.of(
                 "maxSessionTimeout", "600000",
+                "maxClientCnxns", "0", // all clients of the tests have one address
                 "forceSync", "no",
                 "admin.enableServer", "false",
                 "4lw.commands.whitelist", "*"));

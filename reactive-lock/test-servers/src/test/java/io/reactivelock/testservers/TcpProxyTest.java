@@ -131,13 +131,13 @@ class TcpProxyTest {
         proxy.delayRequests(Duration.ofMillis(200));
         proxy.delayReplies(Duration.ofMillis(200));
         long start = System.nanoTime();
-        for (int i = 1; i <= 100; i++) {
+        for (int i = 1; i <= 1_000; i++) {
             client.send("x");
             await(proxy.whenRequestBytes(5 + i));
         }
-        assertThat(client.receive(100)).isEqualTo("x".repeat(100));
+        assertThat(client.receive(1_000)).isEqualTo("x".repeat(1_000));
         assertThat(Duration.ofNanos(System.nanoTime() - start))
-                .isBetween(Duration.ofMillis(400), Duration.ofSeconds(20));
+                .isBetween(Duration.ofMillis(400), Duration.ofMinutes(2));
     }
 
     @Test

@@ -427,7 +427,7 @@ public interface LockBackendContract {
         LockBackend closed = another();
         token(time().await(closed.tryAcquire(command(kept, newHolder()))));
         long sent = time().nanos();
-        time().await(closed.tryAcquire(new AcquireCommand(ending, newHolder(), leaseTime(), 0, 1)));
+        time().await(ShortLeases.attempt(closed, new AcquireCommand(ending, newHolder(), leaseTime(), 0, 1), time()));
 
         time().await(closed.close().thenReturn(true));
 
@@ -452,11 +452,12 @@ public interface LockBackendContract {
     }
 
     private long grantedShortly(String name, Holder holder) {
-        return token(time().await(backend().tryAcquire(new AcquireCommand(name, holder, leaseTime(), 0, 1))));
+        return granted(name, holder, leaseTime()).token();
     }
 
     private Granted granted(String name, Holder holder, Duration leaseTime) {
-        AttemptResult result = time().await(backend().tryAcquire(new AcquireCommand(name, holder, leaseTime, 0, 1)));
+        AttemptResult result =
+                time().await(ShortLeases.attempt(backend(), new AcquireCommand(name, holder, leaseTime, 0, 1), time()));
         assertThat(result).isInstanceOf(Granted.class);
         return (Granted) result;
     }
@@ -492,9 +493,7 @@ public interface LockBackendContract {
     }
 
     private boolean renewed(String name, Holder holder, Duration leaseTime) {
-        RenewalResult result = time().await(backend()
-                .renew(List.of(new Renewal(name, holder, leaseTime)))
-                .single());
+        RenewalResult result = time().await(ShortLeases.renew(backend(), name, holder, leaseTime, time()));
         assertThat(result.holder()).isEqualTo(holder);
         return result instanceof RenewalResult.Renewed;
     }

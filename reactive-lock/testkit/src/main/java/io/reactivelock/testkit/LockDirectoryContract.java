@@ -168,7 +168,7 @@ public interface LockDirectoryContract extends LockBackendContract {
     }
 
     private AttemptResult attempt(AcquireCommand command) {
-        return time().await(backend().tryAcquire(command));
+        return time().await(ShortLeases.attempt(backend(), command, time()));
     }
 
     private Granted take(AcquireCommand command) {

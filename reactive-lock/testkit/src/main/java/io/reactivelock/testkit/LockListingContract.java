@@ -9,6 +9,7 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
+import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
@@ -35,7 +37,18 @@ public interface LockListingContract extends LockDirectoryContract {
         List<String> names = IntStream.range(0, locksForSeveralSteps())
                 .mapToObj(i -> prefix + i)
                 .toList();
-        takeAll(names, newHolder());
+        // with delayed replies, the few connections of one backend would need minutes
+        List<LockBackend> helpers = Stream.generate(this::another)
+                .limit(Rounds.of(0, names.size() / 120))
+                .toList();
+        try {
+            takeAll(
+                    names,
+                    newHolder(),
+                    Stream.concat(Stream.of(backend()), helpers.stream()).toList());
+        } finally {
+            time().await(Flux.fromIterable(helpers).flatMap(LockBackend::close).then(Mono.just(true)));
+        }
         Holder releasing = newHolder();
         takeAll(List.of(prefix + "released"), releasing);
         assertThat(time().await(backend().release(prefix + "released", releasing)))
@@ -75,10 +88,14 @@ public interface LockListingContract extends LockDirectoryContract {
     }
 
     private void takeAll(List<String> names, Holder first) {
+        takeAll(names, first, List.of(backend()));
+    }
+
+    private void takeAll(List<String> names, Holder first, List<LockBackend> takers) {
         List<Boolean> granted = time().await(Flux.fromIterable(names)
                 .index()
                 .flatMap(
-                        each -> backend()
+                        each -> takers.get((int) (each.getT1() % takers.size()))
                                 .tryAcquire(new AcquireCommand(
                                         each.getT2(), each.getT1() == 0 ? first : newHolder(), longLeaseTime(), 0, 1)),
                         Rounds.of(8, 64))

@@ -75,8 +75,9 @@ public interface LockNotesContract extends LockBackendContract {
     @DisplayName("I1: a note expires, and then any token can write a new one")
     default void endsWithItsTime() {
         String name = LockBackendContract.newName();
-        assertThat(time().await(notes().write(name, TOKEN, "short", Duration.ofMillis(50))))
-                .isTrue();
+        Mono<Boolean> written =
+                ShortLeases.call(Duration.ofMillis(50), time(), kept -> notes().write(name, TOKEN, "short", kept));
+        assertThat(time().await(written)).isTrue();
         time().await(notes().read(name)
                 .hasElement()
                 .filter(there -> !there)

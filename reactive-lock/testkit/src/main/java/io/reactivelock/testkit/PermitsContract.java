@@ -53,7 +53,7 @@ public interface PermitsContract extends WaitQueueContract {
     default void losesNothingWithADeadHolder() {
         String name = newName();
         Holder alive = newHolder();
-        token(ask(name, newHolder(), 2, 4, leaseTime()));
+        token(time().await(ShortLeases.attempt(backend(), command(name, newHolder(), 2, 4, leaseTime()), time())));
         token(ask(name, alive, 2, 4, longLeaseTime()));
         Renewal renewal = new Renewal(name, alive, longLeaseTime());
         assertThat(time().await(backend().renew(List.of(renewal)).single())).isInstanceOf(RenewalResult.Renewed.class);

@@ -209,7 +209,8 @@ final class Scene implements AutoCloseable {
     /** Waits until the lock is free, and acquires it through the observer for the given lease time. */
     Holder takeWhenFree(Duration leaseTime) {
         Holder holder = LockBackendContract.newHolder();
-        Mono<AttemptResult> attempt = observer.tryAcquire(new AcquireCommand(name, holder, leaseTime, 0, 1));
+        Mono<AttemptResult> attempt =
+                ShortLeases.attempt(observer, new AcquireCommand(name, holder, leaseTime, 0, 1), time);
         await(attempt.filter(Granted.class::isInstance)
                 .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5), time.scheduler())));
         outsiders.add(holder);

@@ -1,0 +1,55 @@
+package io.reactivelock.testkit;
+
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import reactor.core.publisher.Mono;
+
+/**
+ * The calls for leases that must expire during a test. A backend may give up a call that takes longer than its lease
+ * time, so a slow server is asked for a longer lease. A failure that comes sooner is the backend's fault.
+ */
+final class ShortLeases {
+    private ShortLeases() {}
+
+    static Mono<AttemptResult> attempt(LockBackend backend, AcquireCommand command, ContractTime time) {
+        return call(
+                command.leaseTime(),
+                time,
+                leaseTime -> backend.tryAcquire(new AcquireCommand(
+                        command.name(),
+                        command.holder(),
+                        leaseTime,
+                        command.tokenAbove(),
+                        command.tokens(),
+                        command.permits())));
+    }
+
+    static Mono<RenewalResult> renew(
+            LockBackend backend, String name, Holder holder, Duration shortest, ContractTime time) {
+        return call(
+                shortest,
+                time,
+                leaseTime -> backend.renew(List.of(new Renewal(name, holder, leaseTime)))
+                        .single());
+    }
+
+    static <T> Mono<T> call(Duration leaseTime, ContractTime time, Function<Duration, Mono<T>> call) {
+        return Mono.defer(() -> {
+            long sent = time.nanos();
+            return call.apply(leaseTime).onErrorResume(LockBackendException.class, failure -> {
+                Duration taken = Duration.ofNanos(time.nanos() - sent);
+                return failure.isTransient() && taken.compareTo(leaseTime) > 0
+                        ? call(taken, time, call)
+                        : Mono.error(failure);
+            });
+        });
+    }
+}
