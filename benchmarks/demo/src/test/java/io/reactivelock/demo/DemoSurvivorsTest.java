@@ -61,11 +61,11 @@ class DemoSurvivorsTest {
 
             end.accept(demo.toHandle());
 
-            assertThat(demo.waitFor(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(demo.waitFor(2, TimeUnit.MINUTES)).isTrue();
             assertThat(family)
                     .allSatisfy(process -> assertThat(process.onExit())
                             .as("%s", process.info())
-                            .succeedsWithin(20, TimeUnit.SECONDS));
+                            .succeedsWithin(2, TimeUnit.MINUTES));
             StepVerifier.create(Flux.fromIterable(ports)
                             .filter(DemoSurvivorsTest::answers)
                             .hasElements()

@@ -3,6 +3,7 @@ package io.reactivelock.speed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.speed.adapter.Adapter;
 import io.reactivelock.speed.adapter.AdapterCycle;
 import io.reactivelock.speed.cancel.CancelQuestion;
@@ -55,6 +56,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("long")
 @Tag("nightly")
+@ChangesJvm("passes the server to the benchmarks in a system property")
 class SmokeTest {
     /** Enough leases that their memory exceeds the heap's fluctuation. */
     private static final int LEASES = 2_000;

@@ -7,7 +7,6 @@ import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testkit.PermitHandOffContract;
 import io.reactivelock.testkit.PermitLocks;
-import java.time.Duration;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
@@ -33,11 +32,6 @@ abstract class AllContracts extends Contracts {
         public int locksForSeveralSteps() {
             return ROWS_PER_STEP + 1;
         }
-
-        @Override
-        public Duration leaseTime() {
-            return LEASE_TIME;
-        }
     }
 
     @Nested
@@ -47,11 +41,6 @@ abstract class AllContracts extends Contracts {
         @Override
         public LockBackend backend() {
             return store.backend();
-        }
-
-        @Override
-        public Duration leaseTime() {
-            return LEASE_TIME.multipliedBy(2);
         }
     }
 }

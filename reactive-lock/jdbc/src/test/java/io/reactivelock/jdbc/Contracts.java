@@ -33,9 +33,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** The contracts of a backend, for one database and one driver. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class Contracts {
-    /** Longer than two calls may take on a busy machine. */
-    static final Duration LEASE_TIME = Duration.ofSeconds(2);
-
     static final int ROWS_PER_STEP = 1_000;
 
     Store store;
@@ -107,7 +104,7 @@ abstract class Contracts {
 
     /** Gives each test its own connections, so that its calls do not queue behind other tests' calls. */
     abstract class Alone {
-        final JdbcLockBackend own = store.backend();
+        final JdbcLockBackend own = store.patientBackend();
 
         @BeforeEach
         void connect() {
@@ -137,11 +134,6 @@ abstract class Contracts {
         @Override
         public int locksForSeveralSteps() {
             return ROWS_PER_STEP + 1;
-        }
-
-        @Override
-        public Duration leaseTime() {
-            return LEASE_TIME;
         }
     }
 }

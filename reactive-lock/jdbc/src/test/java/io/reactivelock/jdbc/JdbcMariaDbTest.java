@@ -10,7 +10,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** MariaDB's driver on the default server. */
 @Tag("full")
-@Tag("delayed")
 class JdbcMariaDbTest extends AllContracts {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

@@ -80,6 +80,7 @@ final class Store implements AutoCloseable {
         pool.setPassword(password);
         pool.setMaximumPoolSize(1);
         pool.setMinimumIdle(0);
+        pool.setConnectionTimeout(PATIENCE.toMillis());
         pools.add(pool);
         return pool;
     }
@@ -94,10 +95,19 @@ final class Store implements AutoCloseable {
         return backend(pool);
     }
 
+    /** Returns a backend with the longest claim time, for tests in which no hand-off may expire. */
+    JdbcLockBackend patientBackend() {
+        return backend(shared, Duration.ofMinutes(1));
+    }
+
     /** Returns a backend that waits for longer than a busy machine takes. */
     JdbcLockBackend backend(DataSource pool) {
+        return backend(pool, Duration.ofSeconds(5));
+    }
+
+    private JdbcLockBackend backend(DataSource pool, Duration claimTime) {
         JdbcLockBackend backend =
-                JdbcLockBackend.create(pool).claimTime(Duration.ofSeconds(5)).replyTimeout(PATIENCE);
+                JdbcLockBackend.create(pool).claimTime(claimTime).replyTimeout(PATIENCE);
         backends.add(backend);
         return backend;
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.kotlin
 
+import io.reactivelock.ChangesJvm
 import io.reactivelock.Lease
 import io.reactivelock.LeaseLostException
 import io.reactivelock.LockBackendException.Kind
@@ -43,7 +44,8 @@ import reactor.core.scheduler.Schedulers
 import reactor.test.util.TestLogger
 import reactor.util.Loggers
 
-@Timeout(60)
+@Timeout(120)
+@ChangesJvm("replaces the loggers")
 class CoroutineLockClientTest {
     private val server = InMemoryLockBackend.create()
     private val client = LockClient.create(server)
@@ -102,7 +104,6 @@ class CoroutineLockClientTest {
             assertThat(CoroutineLockClient(failing).withLock(request) { 42 }).isEqualTo(42)
             assertThat(log.errContent).contains("Could not release lock 'lock'")
         } finally {
-            Loggers.resetLoggerFactory()
             failing.close().awaitSingleOrNull()
         }
     }

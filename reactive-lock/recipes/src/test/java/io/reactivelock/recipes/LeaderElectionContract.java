@@ -12,7 +12,9 @@ import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
@@ -93,16 +95,19 @@ interface LeaderElectionContract extends RecipeContract {
             + "campaigns again")
     default void cancelsTheWorkOnALossAndCampaignsAgain() {
         try (RecipeScene scene = new RecipeScene(this)) {
-            LockRequest request = scene.request("a")
-                    .leaseTime(leaseTime().multipliedBy(2))
-                    .renewalInterval(leaseTime().dividedBy(4))
-                    .driftMargin(leaseTime());
+            LockRequest request = scene.request("a");
+            Sinks.Empty<Void> cutOff = Sinks.empty();
+            AtomicBoolean isHealed = new AtomicBoolean();
+            // a term's lease becomes short only when its renewals fail, so no slow step can end it sooner
+            Function<Lease, Mono<Boolean>> shorten = term ->
+                    cutOff.asMono().then(Mono.defer(() -> isHealed.get() ? Mono.empty() : term.renewFor(leaseTime())));
             AtomicInteger started = new AtomicInteger();
             AtomicInteger working = new AtomicInteger();
             Disposable one = LeaderElection.create(scene.first, "one")
                     .lead(
                             request,
-                            term -> Flux.never()
+                            term -> shorten.apply(term)
+                                    .thenMany(Flux.never())
                                     .doOnSubscribe(begun -> {
                                         started.incrementAndGet();
                                         working.incrementAndGet();
@@ -112,11 +117,13 @@ interface LeaderElectionContract extends RecipeContract {
             scene.until(() -> Mono.fromSupplier(started::get), terms -> terms == 1);
 
             scene.network.always(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
+            cutOff.tryEmitEmpty();
             int workingThen = scene.await(LeaderElection.create(scene.second, "two")
                     .lead(request, term -> Mono.fromSupplier(working::get))
                     .next());
             assertThat(workingThen).isZero();
 
+            isHealed.set(true);
             scene.network.heal();
             scene.until(() -> Mono.fromSupplier(started::get), terms -> terms >= 2);
             one.dispose();

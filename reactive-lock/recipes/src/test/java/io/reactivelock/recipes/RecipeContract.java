@@ -14,7 +14,7 @@ interface RecipeContract {
         return new PatientTime();
     }
 
-    /** Returns a lease time that is short enough to wait for its end, and long enough for a busy machine. */
+    /** Returns a lease time that is short enough to wait for its end. */
     default Duration leaseTime() {
         return Duration.ofSeconds(2);
     }

@@ -198,12 +198,6 @@ class RecipesTest {
         public LockBackend backend() {
             return MySqlLockBackend.create(pool).replyTimeout(Duration.ofSeconds(20));
         }
-
-        /** A call may take long where all tests commit at once on a busy machine. */
-        @Override
-        public Duration leaseTime() {
-            return Duration.ofSeconds(4);
-        }
     }
 
     @Nested
@@ -237,12 +231,6 @@ class RecipesTest {
         @Override
         public LockBackend backend() {
             return PostgresLockBackend.create(pool).replyTimeout(Duration.ofSeconds(20));
-        }
-
-        /** A call may take long where all tests commit at once on a busy machine. */
-        @Override
-        public Duration leaseTime() {
-            return Duration.ofSeconds(4);
         }
 
         @Test

@@ -19,6 +19,8 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ForwardingClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -54,6 +56,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
 @Tag("full")
@@ -69,7 +72,8 @@ class EtcdFaultTest implements NetworkFaultContract {
     void open() {
         fixture = new EtcdFixture(ETCD.server());
         proxy = TcpProxy.to(ETCD.server().host(), ETCD.server().port());
-        backend = EtcdLockBackend.create("http://" + proxy.host() + ":" + proxy.port());
+        backend = EtcdLockBackend.create("http://" + proxy.host() + ":" + proxy.port())
+                .replyTimeout(PATIENCE);
         backend.connect().block(PATIENCE);
     }
 
@@ -110,21 +114,49 @@ class EtcdFaultTest implements NetworkFaultContract {
     @Test
     @DisplayName("A1: a grant with a lost reply has an unknown outcome, and expires after its lease time")
     void lostGrantExpires() {
-        String name = name();
-        EtcdLockBackend impatient = backend.replyTimeout(Duration.ofMillis(500));
-        get(impatient.ping().thenReturn(true));
-        Holder before = holder();
-        AcquireCommand first = new AcquireCommand(name, before, Duration.ofSeconds(1), 0, 1);
-        get(impatient.tryAcquire(first));
-        get(impatient.release(name, before));
-        proxy.swallowReplies();
+        HeldReplies calls = new HeldReplies();
+        EtcdLockBackend cutOff = EtcdLockBackend.create(
+                        List.of(ClientInterceptors.intercept(fixture.newChannel(), calls)))
+                .replyTimeout(PATIENCE);
+        // etcd's lease outlasts the preparation, and the backend's own clock ends the grant
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        cutOff.start(time);
+        AcquireCommand command = new AcquireCommand(name(), holder(), Duration.ofHours(1), 0, 1);
+        calls.holdNext(1);
 
-        StepVerifier.create(impatient.tryAcquire(new AcquireCommand(name, holder(), Duration.ofSeconds(1), 0, 1)))
+        StepVerifier.create(cutOff.tryAcquire(command))
+                .then(() -> await(
+                        "the lock was granted",
+                        () -> !fixture.stored(command.name()).isEmpty()))
+                .then(calls::loseReplies)
                 .expectErrorSatisfies(
                         e -> assertThat(((LockBackendException) e).kind()).isEqualTo(Kind.UNKNOWN))
                 .verify(PATIENCE);
 
-        await("the lock is free", () -> fixture.stored(name).isEmpty());
+        time.advanceTimeBy(command.leaseTime());
+        await("the lock is free", () -> fixture.stored(command.name()).isEmpty());
+        cutOff.close().block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("A4: a call without a reply ends after the reply timeout, with an unknown outcome")
+    void reportsSilenceAsUnknown() {
+        // the channel connects with patience, and only the call that must time out is impatient
+        ManagedChannel channel = ManagedChannelBuilder.forAddress(proxy.host(), proxy.port())
+                .usePlaintext()
+                .build();
+        EtcdLockBackend patient = EtcdLockBackend.create(List.of(channel)).replyTimeout(PATIENCE);
+        EtcdLockBackend impatient = patient.replyTimeout(Duration.ofMillis(500));
+        patient.ping().block(PATIENCE);
+        proxy.swallowReplies();
+
+        StepVerifier.create(impatient.tryAcquire(command(name(), holder())))
+                .expectErrorSatisfies(
+                        e -> assertThat(((LockBackendException) e).kind()).isEqualTo(Kind.UNKNOWN))
+                .verify(PATIENCE);
+
+        channel.shutdownNow();
+        impatient.close().then(patient.close()).block(PATIENCE);
     }
 
     @Test

@@ -24,7 +24,7 @@ class MongoBlockingTest implements BlockingCanary {
     @DisplayName("G1: nothing blocks")
     void nothingBlocks() {
         try (MongoFixture fixture = new MongoFixture()) {
-            MongoLockBackend backend = fixture.otherBackend();
+            MongoLockBackend backend = MongoFixture.otherBackend();
             Holder holder = holder();
             Mono<List<RenewalResult>> cycle = Mono.defer(() -> backend.tryAcquire(command("blocking", holder)))
                     .then(backend.tryAcquire(command("blocking", holder())))

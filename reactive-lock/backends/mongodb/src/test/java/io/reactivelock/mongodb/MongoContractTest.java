@@ -44,7 +44,7 @@ class MongoContractTest implements ForeignEntryContract, LockNotesContract, Lock
 
     @Override
     public LockBackend another() {
-        return fixture.otherBackend();
+        return MongoFixture.otherBackend();
     }
 
     @Override

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on the default server, with and without rings. */
 @Tag("full")
-@Tag("delayed")
 class MySqlClientContractTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
@@ -36,6 +35,7 @@ class MySqlClientContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("delayed")
     class WithRings implements LockCancellationContract, LockQueueContract {
         @Override
         public LockBackend backend() {

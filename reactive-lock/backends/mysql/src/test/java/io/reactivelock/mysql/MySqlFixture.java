@@ -72,7 +72,7 @@ final class MySqlFixture implements AutoCloseable {
         this.server = server;
         this.driver = driver;
         database = server.newDatabase();
-        pool = pool(factory(database), ReplyDelay.rounds(16, 100));
+        pool = pool(factory(database), ReplyDelay.rounds(16, 48));
         backend = otherBackend();
         (ReplyDelay.isSet() ? backendOn(direct()) : backend).createSchema().block(PATIENCE);
     }

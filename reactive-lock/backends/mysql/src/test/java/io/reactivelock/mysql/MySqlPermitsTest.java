@@ -18,7 +18,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the contracts of permits, and the contracts of locks on a single permit with a limit of one. */
 @Tag("full")
-@Tag("delayed")
 class MySqlPermitsTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
@@ -39,6 +38,7 @@ class MySqlPermitsTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("delayed")
     class OfABackend implements PermitHandOffContract, LockListingContract, DirectoryQueueContract {
         @Override
         public LockBackend backend() {

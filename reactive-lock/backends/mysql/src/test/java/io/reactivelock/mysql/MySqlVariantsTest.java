@@ -53,7 +53,6 @@ class MySqlVariantsTest {
         }
 
         @Nested
-        @Tag("delayed")
         class MysqlDriver extends MySqlBackendContract {
             @Override
             MySqlFixture newFixture() {

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on PostgreSQL, with and without notifications. */
-@Tag("delayed")
 class PostgresClientContractTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -32,6 +31,7 @@ class PostgresClientContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("delayed")
     class WithNotifications implements LockCancellationContract, LockQueueContract {
         @Override
         public LockBackend backend() {

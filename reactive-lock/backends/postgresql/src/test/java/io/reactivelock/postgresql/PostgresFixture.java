@@ -42,7 +42,7 @@ final class PostgresFixture implements AutoCloseable {
         this.server = server;
         admin = pool(factory(server.direct().host(), server.direct().port(), Map.of()), 1);
         execute("CREATE SCHEMA " + schema);
-        pool = pool(factory(), ReplyDelay.rounds(16, 100));
+        pool = pool(factory(), ReplyDelay.rounds(16, 48));
         backend = otherBackend();
         backend.createSchema().block(PATIENCE);
     }

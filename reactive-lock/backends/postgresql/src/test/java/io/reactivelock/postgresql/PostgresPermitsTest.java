@@ -17,7 +17,6 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the contracts of permits, and the contracts of locks on a single permit with a limit of one. */
-@Tag("delayed")
 class PostgresPermitsTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -39,6 +38,7 @@ class PostgresPermitsTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("delayed")
     class OfABackend implements PermitHandOffContract, LockListingContract, DirectoryQueueContract {
         @Override
         public LockBackend backend() {

@@ -9,6 +9,8 @@ import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,6 +21,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 class QuorumContractTest {
+    private static final Map<RedisServer, String> URIS = new ConcurrentHashMap<>();
+
     @Nested
     class OfThreeOnVirtualTime implements LockNotesContract {
         private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
@@ -99,11 +103,14 @@ class QuorumContractTest {
         }
     }
 
+    private static String uri(RedisServer server) {
+        return "redis://" + ReplyDelay.address(server.host(), server.port());
+    }
+
     /** Returns a quorum with a reply timeout that suits a busy machine. */
     static LockBackend onRedis(List<RedisServer> servers) {
         return QuorumLockBackend.of(servers.stream()
-                        .map(server ->
-                                RedisLockBackend.create("redis://" + ReplyDelay.address(server.host(), server.port())))
+                        .map(server -> RedisLockBackend.create(URIS.computeIfAbsent(server, QuorumContractTest::uri)))
                         .toArray(LockBackend[]::new))
                 .replyTimeout(Duration.ofMinutes(1));
     }

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The contracts on a backend that takes each lock in both key formats. */
 @Tag("full")
-@Tag("delayed")
 class RedisBridgeContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
@@ -26,11 +25,12 @@ class RedisBridgeContractTest {
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-        bridge = bridged(fixture.backend);
+        bridge = bridged(fixture.patientBackend());
     }
 
     @AfterEach
     void close() {
+        bridge.close().block(RedisFixture.PATIENCE);
         fixture.close();
     }
 

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on Redis, with signals and with polling. */
-@Tag("delayed")
 class RedisClientContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
@@ -32,6 +31,7 @@ class RedisClientContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("delayed")
     class WithSignals implements LockCancellationContract, LockQueueContract {
         @Override
         public LockBackend backend() {

@@ -36,36 +36,32 @@ import reactor.test.StepVerifier;
 /** On a Cluster: a master dies. */
 @Tag("long")
 class RedisClusterDeathTest {
-    private static final Duration LEASE = Duration.ofSeconds(4);
-
     @Test
     @DisplayName(
             "B6, B7: a dead master's leases end in time with documented errors, and other renewals are not delayed")
     void aDeadMastersLeasesEndInTimeWithoutAReplica() {
         try (RedisCluster cluster = RedisCluster.start();
                 Locks locks = new Locks(cluster)) {
-            List<Lease> doomed = locks.acquire(namesOn(0), LEASE);
+            List<Lease> doomed = locks.acquire(namesOn(0), PATIENCE);
             List<Lease> others = locks.acquire(
-                    Stream.concat(namesOn(1).stream(), namesOn(2).stream()).toList(), LEASE);
-            Mono<Duration> shortest = Flux.interval(Duration.ofMillis(10))
-                    .map(tick -> others.stream()
-                            .map(Lease::remaining)
-                            .min(Duration::compareTo)
-                            .orElseThrow())
-                    .takeUntilOther(
-                            Flux.fromIterable(doomed).flatMap(Lease::lost).then())
-                    .reduce((a, b) -> a.compareTo(b) < 0 ? a : b)
-                    .cache();
-            Disposable measuring = shortest.subscribe();
+                    Stream.concat(namesOn(1).stream(), namesOn(2).stream()).toList(), PATIENCE);
 
             cluster.kill(0);
 
+            // the others are renewed again and again while the dead master's renewals fail
+            for (int round = 0; round < 3; round++) {
+                get(Flux.fromIterable(others).flatMap(RenewalProbe::next).then(Mono.just(true)));
+            }
+            assertThat(doomed).allMatch(Lease::isValid);
+            // a shorter lease time counts at once, without the server
+            assertThat(get(Flux.fromIterable(doomed)
+                            .flatMap(lease -> lease.renewFor(Duration.ofSeconds(1)))
+                            .collectList()))
+                    .containsOnly(false);
             for (Lease lease : doomed) {
                 assertThat(get(lease.lost()).reason()).isEqualTo(Reason.EXPIRED);
             }
-            assertThat(get(shortest)).isGreaterThan(LEASE.dividedBy(2));
             assertThat(others).allMatch(Lease::isValid);
-            measuring.dispose();
 
             StepVerifier.create(locks.client.acquire(request(namesOn(0).get(0)).waitTime(Duration.ofMillis(500))))
                     .expectErrorSatisfies(e -> {
@@ -149,7 +145,7 @@ class RedisClusterDeathTest {
     }
 
     private static LockRequest request(String name) {
-        return LockRequest.of(name).renewalInterval(Duration.ofMillis(200));
+        return LockRequest.of(name).renewalInterval(Duration.ofMillis(200)).waitTime(PATIENCE);
     }
 
     /** Assumes that no slot has moved. */

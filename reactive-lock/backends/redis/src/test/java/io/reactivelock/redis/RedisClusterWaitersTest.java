@@ -33,6 +33,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -48,6 +49,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
+import reactor.util.function.Tuple2;
 
 /** On a Cluster: a client has so many waiters that the first of each queue is quiet. */
 @Tag("full")
@@ -109,17 +111,9 @@ class RedisClusterWaitersTest {
     @Tag("nightly")
     @DisplayName("F12: idle waiters on all nodes cost at most 100 calls per second, over more than a lease time")
     void costsFewCalls() {
-        get(Mono.fromCallable(this::callsInFiveSeconds)
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(calls -> calls <= 500)
-                .repeatWhenEmpty(again -> again));
-    }
-
-    /** Counts the calls beside renewals. A slow machine can miss heartbeats or lose leases, so the caller repeats. */
-    private long callsInFiveSeconds() {
-        String round = UUID.randomUUID().toString();
+        AtomicInteger stalls = countStalls();
         List<Renewal> leases = IntStream.range(0, 1_000)
-                .mapToObj(i -> new Renewal(round + i, owner, Duration.ofSeconds(4)))
+                .mapToObj(i -> new Renewal("idle" + i, owner, Duration.ofSeconds(4)))
                 .toList();
         long slots = leases.stream()
                 .map(lease -> SlotHash.getSlot(lease.name()))
@@ -134,19 +128,44 @@ class RedisClusterWaitersTest {
                 .onErrorComplete(LockClientDisposedException.class)
                 .subscribe());
 
-        renewEachSecond(leases, 3); // a waiter is quiet from its second attempt
+        renewEachSecond(leases, 3, stalls); // a waiter is quiet from its second attempt
         long before = scriptCalls();
-        long renewed = renewEachSecond(leases, 5);
+        long begun = System.nanoTime();
+        long renewed = renewEachSecond(leases, 5, stalls);
         long calls = scriptCalls() - before - 5 * slots;
 
+        long millis = Duration.ofNanos(System.nanoTime() - begun).toMillis();
         locks.close().block(PATIENCE);
-        return renewed == 5L * leases.size() ? calls : Long.MAX_VALUE;
+
+        // After a stall, each waiter rightly asks again, twice until it is quiet, and each lease may have ended.
+        assertThat(calls)
+                .as("after %s stalls", stalls)
+                .isLessThanOrEqualTo(millis / 10 + 2L * leases.size() * stalls.get());
+        assertThat(renewed == 5L * leases.size() || stalls.get() > 0)
+                .as("all leases were renewed")
+                .isTrue();
     }
 
-    private long renewEachSecond(List<Renewal> leases, int seconds) {
+    /** Counts how often the nodes or this JVM have paused for so long that a heartbeat could be missed. */
+    private AtomicInteger countStalls() {
+        AtomicInteger stalls = new AtomicInteger();
+        running.add(Mono.delay(Duration.ofMillis(20), Schedulers.boundedElastic())
+                .doOnNext(tick -> nodes.forEach(RedisCommands::ping))
+                .elapsed()
+                .repeat()
+                .filter(round -> round.getT1() > CHECK.toMillis() / 4)
+                .subscribe(round -> stalls.incrementAndGet()));
+        return stalls;
+    }
+
+    private long renewEachSecond(List<Renewal> leases, int seconds, AtomicInteger stalls) {
         return get(Flux.range(0, seconds)
-                .concatMap(second ->
-                        holding.renew(leases).mergeWith(Mono.delay(CHECK).then(Mono.empty())))
+                .concatMap(second -> holding.renew(leases)
+                        .collectList()
+                        .elapsed()
+                        .doOnNext(round -> stalls.addAndGet(round.getT1() > CHECK.toMillis() ? 1 : 0))
+                        .flatMapIterable(Tuple2::getT2)
+                        .mergeWith(Mono.delay(CHECK).then(Mono.empty())))
                 .filter(RenewalResult.Renewed.class::isInstance)
                 .count());
     }

@@ -22,20 +22,23 @@ class RedisContractTest implements WaitQueueContract, LockNotesContract, Foreign
     static final RedisExtension REDIS = new RedisExtension();
 
     private RedisFixture fixture;
+    private RedisLockBackend backend;
 
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
+        backend = fixture.patientBackend();
     }
 
     @AfterEach
     void close() {
+        backend.close().block(RedisFixture.PATIENCE);
         fixture.close();
     }
 
     @Override
     public LockBackend backend() {
-        return fixture.backend;
+        return backend;
     }
 
     @Override

@@ -449,8 +449,8 @@ class RedisErrorsTest {
                     .timeoutOptions(TimeoutOptions.enabled(Duration.ofMillis(500)))
                     .build());
             Holder holder = holder();
-            fixture.tryAcquire("warm", holder);
-            fixture.redis().clientPause(1_500);
+            get(untilAnswered(fixture.backend.tryAcquire(command("warm", holder))));
+            fixture.redis().clientPause(PATIENCE.toMillis());
 
             assertFails(fixture, UNKNOWN, "timed out");
         }

@@ -61,6 +61,11 @@ final class RedisFixture implements AutoCloseable {
         return plainBackend().claimTime(CLAIM);
     }
 
+    /** Creates a backend with the longest claim time, for tests in which no hand-off may expire. */
+    RedisLockBackend patientBackend() {
+        return plainBackend().claimTime(Duration.ofMinutes(1));
+    }
+
     /** Creates a backend with default options, except for the key prefix. */
     RedisLockBackend plainBackend() {
         return RedisLockBackend.create(client).keyPrefix(prefix);

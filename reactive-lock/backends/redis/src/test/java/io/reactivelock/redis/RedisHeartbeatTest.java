@@ -9,6 +9,7 @@ import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
+import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
@@ -101,15 +102,19 @@ class RedisHeartbeatTest {
         Holder owner = holder();
         Holder winner = holder();
         fixture.enqueue("a", owner);
-        get(fixture.backend.claimTime(Duration.ofMillis(200)).enqueue(command("a", winner), SILENCE));
+        get(fixture.patientBackend().enqueue(command("a", winner), SILENCE));
         fixture.enqueue("a", holder());
         fixture.release("a", owner);
-        assertThat(fixture.enqueue("a", winner)).isNotNull(); // the waiter confirms with an attempt
-        Duration claimed = dueAt("a");
+        assertThat(fixture.enqueue("a", winner)).isInstanceOf(Granted.class); // the waiter confirms with an attempt
+        // makes the check due that the hand-off has planned for the end of its claim time
+        Duration claimed = fixture.serverTime();
+        assertThat(dueAt("a")).isPositive();
+        fixture.redis().zadd(watched(), claimed.toNanos() / 1e3, fixture.lockKey("a"));
+        Duration due = dueAt("a");
 
         await("the heartbeat has looked", () -> {
             beat();
-            return dueAt("a").compareTo(claimed) > 0;
+            return dueAt("a").compareTo(due) > 0;
         });
 
         assertThat(fixture.stored("a").holder()).isEqualTo(winner);

@@ -1,7 +1,6 @@
 package io.reactivelock.redis;
 
 import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.command;
 import static io.reactivelock.redis.RedisFixture.get;
 import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,7 +34,7 @@ import reactor.test.StepVerifier;
 /** The whole client on Redis, with faults of the server and the network. */
 @Tag("full")
 class RedisLockClientTest {
-    private static final LockRequest REQUEST = LockRequest.of("a");
+    private static final LockRequest REQUEST = LockRequest.of("a").waitTime(PATIENCE);
 
     private RedisServer server;
     private RedisFixture fixture;
@@ -122,16 +121,25 @@ class RedisLockClientTest {
     @Test
     @DisplayName("a server that is too slow is a documented error within the deadline, and leaves no lock")
     void reportsASlowServerWithinTheDeadline() {
-        get(fixture.backend.tryAcquire(command("warm", holder())));
-        fixture.redis().clientPause(2_000);
+        try (TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
+            LockClient far = LockClient.create(RedisLockBackend.create(RedisURI.create(proxy.host(), proxy.port()))
+                    .keyPrefix(fixture.prefix));
+            get(far.acquire(REQUEST.name("warm")).flatMap(Lease::release));
+            proxy.holdReplies();
 
-        StepVerifier.create(locks.acquire(REQUEST.waitTime(Duration.ofMillis(200))))
-                .verifyErrorSatisfies(e -> {
-                    assertThat(e).isInstanceOf(LockBackendException.class);
-                    assertThat(((LockBackendException) e).isOutcomeUnknown()).isTrue();
-                });
+            StepVerifier.create(far.acquire(
+                            REQUEST.leaseTime(Duration.ofMinutes(10)).waitTime(Duration.ofMillis(200))))
+                    .expectErrorSatisfies(e -> {
+                        assertThat(e).isInstanceOf(LockBackendException.class);
+                        assertThat(((LockBackendException) e).isOutcomeUnknown())
+                                .isTrue();
+                    })
+                    .verify(PATIENCE);
 
-        RedisFixture.await("the lock was released", () -> !fixture.isHeld("a"));
+            proxy.releaseReplies();
+            RedisFixture.await("the lock was released", () -> !fixture.isHeld("a"));
+            far.close().block(PATIENCE);
+        }
     }
 
     @Test

@@ -17,6 +17,7 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.Consistency;
+import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
@@ -80,14 +81,15 @@ class RedisLocksTest {
     @DisplayName("A2, D8: a repeated attempt of the holder restarts the lease time and keeps the token")
     void repeatedAttemptKeepsTheToken() {
         Holder holder = holder();
-        long token =
-                token(get(fixture.backend.tryAcquire(new AcquireCommand("a", holder, Duration.ofSeconds(5), 0, 1))));
+        long token = token(fixture.tryAcquire("a", holder));
+        AcquireCommand longer = new AcquireCommand("a", holder, Duration.ofHours(1), 0, 1);
 
-        assertThat(token(fixture.tryAcquire("a", holder))).isEqualTo(token);
-        assertThat(token(fixture.enqueue("a", holder))).isEqualTo(token);
+        assertThat(token(get(fixture.backend.tryAcquire(longer)))).isEqualTo(token);
+        assertThat(token(get(fixture.backend.enqueue(longer, RedisFixture.CHECK))))
+                .isEqualTo(token);
 
         assertThat(fixture.stored("a").token()).isEqualTo(token);
-        assertThat(fixture.leaseLeft("a")).isGreaterThan(20_000);
+        assertThat(fixture.leaseLeft("a")).isGreaterThan(LEASE.toMillis());
     }
 
     @Test
@@ -282,23 +284,27 @@ class RedisLocksTest {
     @DisplayName("B3: a renewal extends only its holder's lease, and never creates one")
     void renewsOnlyItsOwn() {
         Holder own = holder();
-        get(fixture.backend.tryAcquire(new AcquireCommand("own", own, Duration.ofSeconds(5), 0, 1)));
-        get(fixture.backend.tryAcquire(new AcquireCommand("others", holder(), Duration.ofSeconds(5), 0, 1)));
+        Duration hour = Duration.ofHours(1);
+        fixture.tryAcquire("own", own);
+        fixture.tryAcquire("others", holder());
         Holder lost = holder();
         Holder late = holder();
         fixture.redis().lpush(fixture.lockKey("list"), "x");
 
         StepVerifier.create(fixture.backend.renew(List.of(
-                        renewal("list", late), renewal("gone", lost), renewal("others", lost), renewal("own", own))))
+                        renewal("list", late),
+                        renewal("gone", lost),
+                        new Renewal("others", lost, hour),
+                        new Renewal("own", own, hour))))
                 .expectNext(
                         new RenewalResult.Lost(late),
                         new RenewalResult.Lost(lost),
                         new RenewalResult.Lost(lost),
-                        new RenewalResult.Renewed(own, LEASE))
+                        new RenewalResult.Renewed(own, hour))
                 .verifyComplete();
 
-        assertThat(fixture.leaseLeft("own")).isGreaterThan(20_000);
-        assertThat(fixture.leaseLeft("others")).isLessThanOrEqualTo(5_000);
+        assertThat(fixture.leaseLeft("own")).isGreaterThan(LEASE.toMillis());
+        assertThat(fixture.leaseLeft("others")).isLessThanOrEqualTo(LEASE.toMillis());
         assertThat(fixture.redis().exists(fixture.lockKey("gone"))).isZero();
     }
 

@@ -1,5 +1,6 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Answers.untilAnswered;
 import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.command;
 import static io.reactivelock.redis.RedisFixture.get;
@@ -86,8 +87,8 @@ class RedisOptionsTest {
     @DisplayName("A4: the command timeout ends a call with an unknown outcome")
     void appliesTheCommandTimeout(Function<RedisOptionsTest, Function<String, RedisLockBackend>> factory) {
         RedisLockBackend backend = factory.apply(this).apply(server.uri() + "?timeout=200ms");
-        get(backend.tryAcquire(command("warm", holder())));
-        redis.clientPause(20_000);
+        get(untilAnswered(backend.tryAcquire(command("warm", holder()))));
+        redis.clientPause(PATIENCE.toMillis());
 
         StepVerifier.create(backend.tryAcquire(command("a", holder())))
                 .expectErrorSatisfies(e -> {

@@ -15,29 +15,32 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Permits pass their own contracts, and with a limit of one also the contracts of locks. */
-@Tag("delayed")
 class RedisPermitsTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 
     private RedisFixture fixture;
+    private RedisLockBackend backend;
 
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
+        backend = fixture.patientBackend();
     }
 
     @AfterEach
     void close() {
+        backend.close().block(RedisFixture.PATIENCE);
         fixture.close();
     }
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("delayed")
     class OfABackend implements PermitHandOffContract, RedisDirectoryContract {
         @Override
         public LockBackend backend() {
-            return fixture.backend.permits().orElseThrow();
+            return backend.permits().orElseThrow();
         }
 
         @Override

@@ -127,7 +127,7 @@ class RedisReplicasTest {
         replica.close();
         LockClient locks = LockClient.create(backend(Duration.ofMillis(50)));
 
-        StepVerifier.create(locks.acquire(LockRequest.of("a").waitTime(Duration.ofSeconds(2))))
+        StepVerifier.create(locks.tryAcquire(LockRequest.of("a").waitTime(PATIENCE)))
                 .expectErrorSatisfies(e -> {
                     assertThat(e).isInstanceOf(LockBackendException.class).hasMessageContaining("replicas");
                     assertThat(((LockBackendException) e).isTransient()).isTrue();
@@ -166,7 +166,7 @@ class RedisReplicasTest {
     void renewsWhileWaiting() {
         LockClient locks = LockClient.create(backend(Duration.ofMinutes(2)));
         LockRequest request =
-                LockRequest.of("held").leaseTime(Duration.ofSeconds(20)).renewalInterval(Duration.ofMillis(100));
+                LockRequest.of("held").leaseTime(Duration.ofSeconds(100)).renewalInterval(Duration.ofMillis(100));
         List<Lease> leases = get(Flux.range(0, 50)
                 .flatMap(i -> locks.acquire(request.name("held" + i)))
                 .collectList());

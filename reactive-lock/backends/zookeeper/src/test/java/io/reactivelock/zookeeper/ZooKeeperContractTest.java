@@ -17,6 +17,7 @@ import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.LossSignalsContract;
 import io.reactivelock.testkit.WaitQueueContract;
+import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.ZooKeeperExtension;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +53,8 @@ class ZooKeeperContractTest
     private static ZooKeeperFixture fixture;
     private static ZooKeeperLockBackend backend;
 
+    private Duration leaseTime = WaitQueueContract.super.leaseTime();
+
     @BeforeAll
     static void open() {
         fixture = new ZooKeeperFixture(ZOOKEEPER.ensemble());
@@ -73,6 +76,20 @@ class ZooKeeperContractTest
     @Override
     public LockBackend another() {
         return ZooKeeperLockBackend.create(ZOOKEEPER.ensemble().connectString()).sessionTimeout(SESSION);
+    }
+
+    @Override
+    public Duration leaseTime() {
+        return leaseTime;
+    }
+
+    /** A closing backend gives its lease to a new session, which has only the rest of the lease time to connect. */
+    @Test
+    @Override
+    @DisplayName("C10: a lease survives the closing of its backend and expires after its lease time")
+    public void keepsALeaseWhoseBackendWasClosed() {
+        leaseTime = Duration.ofSeconds(ReplyDelay.isSet() ? 20 : 2);
+        WaitQueueContract.super.keepsALeaseWhoseBackendWasClosed();
     }
 
     /** Outlasts a test, and stays well below the session's limit. */

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests chroots, permissions, TLS, and a server that deletes empty containers. */
 @Tag("full")
+@ChangesJvm("sets a system property of the server")
 class ZooKeeperEnvironmentTest {
     private static final String CONTAINER_CHECK_INTERVAL = "znode.container.checkIntervalMs";
 
@@ -46,7 +48,6 @@ class ZooKeeperEnvironmentTest {
     static void open() {
         System.setProperty(CONTAINER_CHECK_INTERVAL, "100");
         server = ZooKeeperEnsemble.start(1);
-        System.clearProperty(CONTAINER_CHECK_INTERVAL);
         fixture = new ZooKeeperFixture(server);
     }
 

@@ -2,6 +2,7 @@ package io.reactivelock.operate.page;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
@@ -24,6 +25,7 @@ import reactor.test.StepVerifier;
 import tools.jackson.databind.JsonNode;
 
 @DisplayName("The page's overview")
+@ChangesJvm("replaces Reactor's schedulers")
 class OverviewTest extends PageScene {
     private static final Mono<?> FAILURE = Mono.error(() -> new IllegalStateException("order:1 is out of reach"));
 

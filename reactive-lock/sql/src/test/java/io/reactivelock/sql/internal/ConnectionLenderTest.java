@@ -6,16 +6,15 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Wrapped;
+import io.reactivelock.ChangesJvm;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
@@ -23,7 +22,7 @@ import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-@Isolated("replaces Reactor's schedulers")
+@ChangesJvm("replaces Reactor's schedulers")
 class ConnectionLenderTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -36,11 +35,6 @@ class ConnectionLenderTest {
     private final Sinks.Empty<Void> returned = Sinks.empty();
     private final List<Object> events = new CopyOnWriteArrayList<>();
     private final Connection pooled = pooled(unpooled(() -> events.add("closed")));
-
-    @AfterEach
-    void restoreSchedulers() {
-        VirtualTimeScheduler.reset();
-    }
 
     /** The work ends inside the driver's delivery, and the driver's close waits for the end of that delivery. */
     @ParameterizedTest

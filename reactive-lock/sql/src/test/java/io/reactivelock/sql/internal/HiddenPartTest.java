@@ -8,19 +8,18 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.ConnectionMetadata;
+import io.reactivelock.ChangesJvm;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.publisher.Mono;
 import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
 /** Wrappers that do not implement {@code Wrapped}. The backends and guards test visible drivers, on real servers. */
-@Isolated("replaces the loggers")
+@ChangesJvm("replaces the loggers")
 class HiddenPartTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -33,11 +32,6 @@ class HiddenPartTest {
     @BeforeEach
     void listen() {
         Loggers.useCustomLoggers(name -> log);
-    }
-
-    @AfterEach
-    void restoreTheLoggers() {
-        Loggers.resetLoggerFactory();
     }
 
     @Test

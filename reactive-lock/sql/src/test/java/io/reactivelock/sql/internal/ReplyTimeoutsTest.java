@@ -2,6 +2,7 @@ package io.reactivelock.sql.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.ChangesJvm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,7 @@ import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
+@ChangesJvm("replaces Reactor's schedulers")
 class ReplyTimeoutsTest {
     private static final Duration LENGTH = Duration.ofSeconds(30);
 

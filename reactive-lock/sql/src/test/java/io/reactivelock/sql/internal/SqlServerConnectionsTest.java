@@ -3,14 +3,14 @@ package io.reactivelock.sql.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.reactivelock.ChangesJvm;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-@Isolated("replaces Reactor's schedulers")
+@ChangesJvm("replaces Reactor's schedulers")
 class SqlServerConnectionsTest {
     @Test
     @DisplayName("The wait for a connection is bounded")

@@ -2,6 +2,7 @@ package io.reactivelock.sql.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.ChangesJvm;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -10,12 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
 /** The guard for JDBC tests the known pools, on real servers. */
-@Isolated("replaces the loggers")
+@ChangesJvm("replaces the loggers")
 class UnknownPoolTest {
     private final List<String> calls = new ArrayList<>();
 
