@@ -2,6 +2,7 @@ package io.reactivelock.pgguard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
@@ -12,15 +13,13 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
 /** An application's wrappers around a pool and its connections. The contracts test the bare client, on real servers. */
-@Isolated("replaces the loggers")
+@ChangesJvm("the loggers")
 class HiddenClientTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -36,10 +35,7 @@ class HiddenClientTest {
         Loggers.useCustomLoggers(name -> log);
     }
 
-    @AfterEach
-    void restoreTheLoggers() {
-        Loggers.resetLoggerFactory();
-    }
+    
 
     @Test
     void warnsOnceOfAHiddenSocketAndAHiddenCancelRequest() { // A14, G12

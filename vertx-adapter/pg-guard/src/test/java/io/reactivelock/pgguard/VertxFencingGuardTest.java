@@ -48,6 +48,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class VertxFencingGuardTest {
     private static final String DELETE_NONE = "DELETE FROM log WHERE false";
 
+    private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults().replyTimeout(Database.PATIENCE);
+
     private static final FencingGuardOptions HASTY =
             FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(1));
 
@@ -63,7 +65,7 @@ class VertxFencingGuardTest {
 
     private final Pool only = pool(new PoolOptions().setMaxSize(1), true);
 
-    private final VertxFencingGuard guard = VertxFencingGuard.create(only);
+    private final VertxFencingGuard guard = VertxFencingGuard.create(only, PATIENT);
 
     private final VertxFencingGuard hasty = VertxFencingGuard.create(only, HASTY);
 
@@ -139,12 +141,12 @@ class VertxFencingGuardTest {
         Future<?> write = guard.write(
                 resource,
                 token,
-                connection -> connection.query("SELECT pg_sleep(60)").execute());
-        database.await("SELECT count(*) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(60)'", 1);
+                connection -> connection.query("SELECT pg_sleep(600)").execute());
+        database.await("SELECT count(*) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(600)'", 1);
         proxy.cut(Cut.FIN);
         Throwable error = failure(write);
         // Otherwise the statement would keep sleeping on the server.
-        database.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(60)'");
+        database.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(600)'");
 
         assertThat(error).isInstanceOf(ClosedConnectionException.class);
         assertStillWorks();
@@ -166,11 +168,11 @@ class VertxFencingGuardTest {
     @Test
     void aTimeoutDuringPrepareFreesTheConnection() { // G7
         Pool plain = pool(new PoolOptions().setMaxSize(1), false);
-        VertxFencingGuard unprepared = VertxFencingGuard.create(plain, HASTY);
+        VertxFencingGuard unprepared = VertxFencingGuard.create(plain, PATIENT);
         await(unprepared.advance(resource, token));
         proxy.swallowReplies();
 
-        assertKind(failure(unprepared.update(resource, token, DELETE_NONE, Tuple.tuple())), Kind.UNKNOWN);
+        assertKind(failure(VertxFencingGuard.create(plain, HASTY).update(resource, token, DELETE_NONE, Tuple.tuple())), Kind.UNKNOWN);
         proxy.heal();
 
         assertThat(await(unprepared.update(resource, token, DELETE_NONE, Tuple.tuple())))
@@ -210,12 +212,12 @@ class VertxFencingGuardTest {
         Pool impatient = pool(
                 new PoolOptions()
                         .setMaxSize(1)
-                        .setConnectionTimeout(2) // long enough to connect once, on a busy machine
-                        .setConnectionTimeoutUnit(TimeUnit.SECONDS),
-                true);
-        SqlConnection taken = await(impatient.getConnection());
+                        .setConnectionTimeout(100).setConnectionTimeoutUnit(TimeUnit.MILLISECONDS), true);
+        // A login that does not end takes the only place, so no connection has to be ready within the pool's timeout.
+        proxy.holdReplies();
+        impatient.getConnection().onSuccess(SqlConnection::close);
         assertKind(failure(VertxFencingGuard.create(impatient).advance(resource, token)), Kind.TRANSIENT);
-        await(taken.close());
+        proxy.releaseReplies();
 
         Pool full = pool(new PoolOptions().setMaxSize(1).setMaxWaitQueueSize(0), true);
         SqlConnection last = await(full.getConnection());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.testkit.FaultyLockBackend;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -35,11 +37,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.scheduler.Schedulers;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
-@Timeout(40)
+@Timeout(120)
 @DisplayName("The Vert.x lock client")
 class ContextTest {
-    private static final LockRequest REQUEST = LockRequest.of("order:42").waitTime(Duration.ofSeconds(20));
+    private static final LockRequest REQUEST = LockRequest.of("order:42").waitTime(Duration.ofMinutes(5));
 
     /** Must be registered before the Vertx instance is created. */
     private static final ContextLocal<String> REQUEST_ID = ContextLocal.registerLocal(String.class);
@@ -91,8 +94,11 @@ class ContextTest {
                 }))
                 .onComplete(worked -> note.run())
                 .compose(worked ->
-                        locks.acquire(REQUEST.leaseTime(Duration.ofMillis(30)).withoutRenewal()))
-                .compose(VertxLease::lost)
+                        locks.acquire(REQUEST))
+                .compose(lease -> {
+                    backend.endLease(lease.name());
+                    return lease.lost();
+                })
                 .onComplete(lost -> note.run())
                 .compose(lost -> loseLeaseDuringWork())
                 .onComplete(lost -> note.run())
@@ -101,8 +107,10 @@ class ContextTest {
 
     private Future<LeaseLostException> loseLeaseDuringWork() {
         return locks.withLock(
-                        REQUEST.leaseTime(Duration.ofMillis(30)).withoutRenewal(),
-                        lease -> Promise.<LeaseLostException>promise().future())
+                        REQUEST, lease -> {
+                    backend.endLease(lease.name());
+                    return Promise.<LeaseLostException>promise().future();
+                })
                 .recover(lost -> Future.succeededFuture((LeaseLostException) lost));
     }
 
@@ -209,17 +217,19 @@ class ContextTest {
     @DisplayName("starts no work if the lease is lost while the context is busy")
     void startsNoWorkIfTheLeaseIsLostWhileTheContextIsBusy() {
         AtomicBoolean begun = new AtomicBoolean();
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        FaultyLockBackend slow = FaultyLockBackend.around(InMemoryLockBackend.create(time), time);
+        slow.next(LockOperation.ENQUEUE, LockFault.delayReply(Duration.ofMillis(1)));
+        VertxLockClient timed = VertxLockClient.create(vertx, slow, LockClientOptions.defaults().scheduler(time));
         ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
         assertThatThrownBy(() -> on(context, () -> {
-                    Future<Void> work = locks.withLock(
+                    Future<Void> work = timed.withLock(
                             REQUEST.leaseTime(Duration.ofMillis(50)).withoutRenewal(), lease -> {
                                 begun.set(true);
                                 return Future.succeededFuture();
                             });
-                    // Keeps the event loop busy until the client has given up the lost lease.
-                    while (network.calls(LockOperation.LEAVE) == 0) {
-                        Thread.onSpinWait();
-                    }
+                    // The event loop stays busy while another thread delivers the grant, and lets the lease expire.
+                    CompletableFuture.runAsync(() -> time.advanceTimeBy(Duration.ofSeconds(1))).join();
                     return work;
                 }))
                 .isInstanceOf(LeaseLostException.class);

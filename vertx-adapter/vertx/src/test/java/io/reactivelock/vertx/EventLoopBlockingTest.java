@@ -94,7 +94,7 @@ class EventLoopBlockingTest {
 
     private Future<List<Boolean>> useEveryCall(VertxLockClient client) {
         LockRequest request = LockRequest.of("life")
-                .leaseTime(Duration.ofSeconds(20))
+                .leaseTime(Duration.ofMinutes(10))
                 .renewalInterval(Duration.ofMillis(30))
                 .waitTime(Duration.ofMinutes(2));
         return Future.all(IntStream.range(0, 50)
@@ -106,7 +106,7 @@ class EventLoopBlockingTest {
                         .otherwiseEmpty()
                         .compose(timedOut -> client.tryAcquire(request))
                         .compose(busy -> held.release()))
-                .compose(free -> client.acquire(request.withoutRenewal().leaseTime(Duration.ofMillis(50))))
+                .compose(free -> client.acquire(request.maxHold(Duration.ofMillis(50))))
                 .compose(lease -> lease.lost().compose(lost -> lease.release()))
                 .compose(gone -> client.acquire(request)
                         .compose(last -> client.close().compose(closed -> last.release()))

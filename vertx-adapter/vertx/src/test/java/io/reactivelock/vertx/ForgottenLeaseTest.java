@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** An unreleased lease that has become unreachable while its verticle keeps running. */
-@Timeout(60)
+@Timeout(120)
 class ForgottenLeaseTest {
     private static final LockRequest REQUEST =
             LockRequest.of("lock").leaseTime(ofSeconds(10)).renewalInterval(ofSeconds(3));

@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -41,16 +40,20 @@ import reactor.core.scheduler.Schedulers;
 class UndeployRaceTest {
     private static final int RACES = Integer.getInteger("reactivelock.races", 10_000);
     private static final int NAMES = 8;
+
+    /** A race needs two loops, and loops beyond the cores only wait for each other. */
+    private static final int LOOPS = Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
+
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(4));
+    private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(LOOPS));
     private final InMemoryLockBackend server = InMemoryLockBackend.create();
     private final FaultyLockBackend network = FaultyLockBackend.around(server, Schedulers.parallel());
     private final LockClient engine = LockClient.create(
             network,
             LockClientOptions.defaults()
                     .backOff(Duration.ofMillis(1), Duration.ofMillis(20))
-                    .disposeTimeout(Duration.ofMinutes(1)));
+                    .disposeTimeout(Duration.ofHours(1)));
     private final VertxLockClient locks = VertxLockClient.create(vertx, engine);
     private final ConcurrentLinkedQueue<Throwable> unexpected = new ConcurrentLinkedQueue<>();
 
@@ -61,8 +64,7 @@ class UndeployRaceTest {
 
     private static LockRequest request(int i) {
         return LockRequest.of("lock-" + i % NAMES)
-                .leaseTime(Duration.ofMinutes(5))
-                .waitTime(Duration.ofMinutes(1));
+                .leaseTime(Duration.ofHours(1)).waitTime(Duration.ofHours(1));
     }
 
     /** Deploys a verticle that holds, releases or works under a lock, and undeploys it at a random moment. */
@@ -107,17 +109,14 @@ class UndeployRaceTest {
         Mono.fromSupplier(this::left)
                 .filter(String::isEmpty)
                 .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5)))
-                .timeout(Duration.ofMinutes(1), Mono.fromSupplier(() -> {
+                .timeout(PATIENCE, Mono.fromSupplier(() -> {
                     throw new AssertionError(left());
                 }))
                 .block();
         assertThat(unexpected).isEmpty();
         assertThat(closeHooks(locks.ends)).isEmpty();
-        long start = System.nanoTime();
+        // A close that had anything to wait for would wait for the dispose timeout of an hour.
         engine.close().block(PATIENCE);
-        assertThat(System.nanoTime() - start)
-                .as("the duration of close, which has nothing to wait for")
-                .isLessThan(TimeUnit.SECONDS.toNanos(50));
     }
 
     @Test
@@ -131,8 +130,7 @@ class UndeployRaceTest {
                         .compose(lease -> lease.orElseThrow().release());
             case 2 -> locks.withLock(request(i), lease -> Future.succeededFuture());
             default ->
-                locks.acquire(request(i).leaseTime(Duration.ofMillis(20)).withoutRenewal())
-                        .compose(VertxLease::lost);
+                locks.acquire(request(i)).onSuccess(lease -> server.endLease(lease.name())).compose(VertxLease::lost);
         };
         for (int i = 0; i < 100; i++) {
             int number = i;

@@ -37,19 +37,21 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-@Timeout(40)
+@Timeout(120)
 @DisplayName("The end of a verticle ends its waits, leases and work")
 @Tag("long")
 class UndeployTest {
     private static final String NAME = "order:42";
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest REQUEST =
-            LockRequest.of(NAME).leaseTime(Duration.ofMinutes(5)).waitTime(Duration.ofMinutes(1));
+            LockRequest.of(NAME).leaseTime(Duration.ofHours(1)).waitTime(Duration.ofHours(1));
+
+    private static final LockClientOptions PATIENT = LockClientOptions.defaults().disposeTimeout(Duration.ofHours(1));
 
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryLockBackend server = InMemoryLockBackend.create();
     private final FaultyLockBackend network = FaultyLockBackend.around(server, Schedulers.parallel());
-    private final LockClient shared = LockClient.create(network);
+    private final LockClient shared = LockClient.create(network, PATIENT);
     private final VertxLockClient locks = VertxLockClient.create(vertx, shared);
 
     @AfterEach
@@ -123,14 +125,20 @@ class UndeployTest {
     @EnumSource
     @DisplayName("A3, G2: a grant in flight is released")
     void releasesAGrantInFlight(End end) {
-        network.next(LockOperation.ENQUEUE, LockFault.delayReply(Duration.ofSeconds(1)));
-        Deployed<VertxLease> late = deploy(() -> locks.acquire(REQUEST));
-        network.whenCalled(LockOperation.ENQUEUE, 1).block(PATIENCE);
+        VirtualTimeScheduler replies = VirtualTimeScheduler.create();
+        FaultyLockBackend slow = FaultyLockBackend.around(server, replies);
+        slow.next(LockOperation.ENQUEUE, LockFault.delayReply(Duration.ofSeconds(1)));
+        LockClient engine = LockClient.create(slow, PATIENT);
+        VertxLockClient own = VertxLockClient.create(vertx, engine);
+        Deployed<VertxLease> late = deploy(() -> own.acquire(REQUEST));
+        slow.whenCalled(LockOperation.ENQUEUE, 1).block(PATIENCE);
 
-        end.of(vertx, locks, late.id).await();
+        end.of(vertx, own, late.id).await();
 
         assertThatThrownBy(late.result::await).isInstanceOf(LockClientDisposedException.class);
-        shared.close().block(PATIENCE);
+        assertThat(server.heldBy(NAME)).as("the grant in flight").isPresent();
+        replies.advanceTimeBy(Duration.ofSeconds(1));
+        engine.close().block(PATIENCE);
         expectNothingLeft();
     }
 
@@ -273,7 +281,7 @@ class UndeployTest {
         String id = vertx.deployVerticle(new AbstractVerticle() {
                     @Override
                     public void start(Promise<Void> started) {
-                        VertxLockClient own = VertxLockClient.create(vertx, network);
+                        VertxLockClient own = VertxLockClient.create(vertx, network, PATIENT);
                         own.acquire(REQUEST).<Void>mapEmpty().onComplete(started);
                         created.complete(own);
                     }

@@ -54,6 +54,8 @@ class VertxLockPageTest {
     /** Counts the names that the page has rendered for the route /counted. */
     private final AtomicInteger rendered = new AtomicInteger();
 
+    private final Promise<Void> left = Promise.promise();
+
     private int port;
 
     private record Reply(int status, String body) {}
@@ -67,8 +69,10 @@ class VertxLockPageTest {
                         .authenticate(route -> vertx.timer(20).map(User.fromName("ann"))));
         router.route("/plain").handler(route -> page.handle(route.request()));
         router.route("/read/forgotten").handler(route -> page.handle(route.request(), ANN));
-        router.route("/counted")
-                .handler(route -> page.handle(route.request(), ANN.masked(name -> rendered.incrementAndGet() < 0)));
+        router.route("/counted").handler(route -> {
+            route.request().connection().closeHandler(left::tryComplete);
+            page.handle(route.request(), ANN.masked(name -> rendered.incrementAndGet() < 0));
+        });
         router.route()
                 .handler(route -> page.handle(route.request(), ANN, route.body().buffer()));
         port = await(vertx.createHttpServer().requestHandler(router).listen(0, "127.0.0.1"))
@@ -147,11 +151,12 @@ class VertxLockPageTest {
                                     }
                                 })))
                 .onFailure(seen::tryFail);
-        tickUntil(() -> seen.future().isComplete());
+        tickUntil(() -> rendered.get() > 0 || seen.future().isComplete());
         HttpClientResponse response = await(seen.future());
         assertThat(response.getHeader("Content-Type")).isEqualTo("text/event-stream");
 
         await(response.request().connection().close());
+        await(left.future());
         AtomicInteger quietTicks = new AtomicInteger();
         tickUntil(() -> quietTicks.updateAndGet(ticks -> rendered.getAndSet(0) == 0 ? ticks + 1 : 0) > 20);
         assertThat(time.now(TimeUnit.SECONDS)).as("before the stream's own end").isLessThan(300);

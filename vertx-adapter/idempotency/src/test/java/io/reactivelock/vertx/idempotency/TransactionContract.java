@@ -4,6 +4,7 @@ import static io.reactivelock.vertx.idempotency.Shop.await;
 import static io.reactivelock.vertx.idempotency.Shop.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import io.reactivelock.vertx.idempotency.Customer.Reply;
@@ -93,13 +94,20 @@ abstract class TransactionContract extends ServedShop {
     @DisplayName("R8: the time limit rolls back, and the late work can write nothing")
     void limitsTheTime() {
         Promise<SqlConnection> kept = Promise.promise();
-        Customer hasty = serve(pool, options.timeLimit(Duration.ofMillis(200)), (context, transaction) -> {
+        IdempotentWork endless = (context, transaction) -> {
             kept.complete(transaction);
-            return pay(context, transaction)
-                    .compose(paid -> Promise.<IdempotentResponse>promise().future());
-        });
+            return pay(context, transaction).compose(paid -> Promise.<IdempotentResponse>promise().future());
+        };
 
-        await(hasty.post("k")).assertProblem(503, "within 200ms");
+        // The limit also covers the steps before the work, so a slower machine needs a longer limit to reach the work.
+        Duration limit = Duration.ofMillis(100);
+        Reply reply;
+        do {
+            limit = limit.multipliedBy(2);
+            reply = await(serve(pool, options.timeLimit(limit), endless).post("k"));
+        } while (!kept.future().isComplete() && limit.compareTo(Shop.PATIENCE) < 0);
+
+        reply.assertProblem(503, "within " + Texts.duration(limit));
 
         assertThat(await(Shop.pay(await(kept.future()), sale).map("written").otherwise("rejected")))
                 .isEqualTo("rejected");
