@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
@@ -17,13 +18,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Tests the errors and observer events that all record guards share, without a server. */
+@ChangesJvm("the schedulers")
 class RecordFencingGuardTest {
     /** The guard times an advance on Reactor's shared scheduler, so virtual time replaces that scheduler. */
     private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.getOrSet();
@@ -54,11 +55,6 @@ class RecordFencingGuardTest {
         public void failed(FencingGuardException failure) {
             events.add("failed " + failure.kind());
         }
-    }
-
-    @AfterEach
-    void restoreSchedulers() {
-        VirtualTimeScheduler.reset();
     }
 
     @Test

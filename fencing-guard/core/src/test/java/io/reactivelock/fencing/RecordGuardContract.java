@@ -9,6 +9,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -26,7 +27,7 @@ import reactor.core.publisher.Mono;
 /** The rules for every guard of single records. */
 public interface RecordGuardContract {
     Duration PATIENCE = Duration.ofMinutes(15);
-    int ROUNDS = 20;
+    int ROUNDS = ReplyDelay.rounds(20, 2);
 
     RecordFencingGuard guard();
 
@@ -41,7 +42,7 @@ public interface RecordGuardContract {
 
     /** Returns the number of stale writes to try. {@code -Dstale.writes=20000} raises it for a long run. */
     default int tries() {
-        return Integer.getInteger("stale.writes", 1_000);
+        return Integer.getInteger("stale.writes", ReplyDelay.rounds(1_000, 40));
     }
 
     /** Returns the number of stale writes that run concurrently. */
@@ -199,7 +200,7 @@ public interface RecordGuardContract {
     @DisplayName("E1, control: without the guard, writes of earlier holders are accepted")
     default void acceptsStaleWritesWithoutTheGuard() {
         StaleWriteStorm storm = new StaleWriteStorm(this);
-        storm.run((resource, token) -> overwrite(resource, String.valueOf(token.value())), 200);
+        storm.run((resource, token) -> overwrite(resource, String.valueOf(token.value())), 10 * ROUNDS);
         System.out.println(guard().getClass().getSimpleName() + ", without the guard: " + storm);
         assertThat(storm.accepted.sum()).isPositive();
         assertThat(storm.overwritten.sum()).isPositive();

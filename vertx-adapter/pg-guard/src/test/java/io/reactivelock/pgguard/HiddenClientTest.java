@@ -35,8 +35,6 @@ class HiddenClientTest {
         Loggers.useCustomLoggers(name -> log);
     }
 
-    
-
     @Test
     void warnsOnceOfAHiddenSocketAndAHiddenCancelRequest() { // A14, G12
         for (int i = 0; i < 2; i++) {

@@ -48,7 +48,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class VertxFencingGuardTest {
     private static final String DELETE_NONE = "DELETE FROM log WHERE false";
 
-    private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults().replyTimeout(Database.PATIENCE);
+    private static final FencingGuardOptions PATIENT =
+            FencingGuardOptions.defaults().replyTimeout(Database.PATIENCE);
 
     private static final FencingGuardOptions HASTY =
             FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(1));
@@ -172,7 +173,9 @@ class VertxFencingGuardTest {
         await(unprepared.advance(resource, token));
         proxy.swallowReplies();
 
-        assertKind(failure(VertxFencingGuard.create(plain, HASTY).update(resource, token, DELETE_NONE, Tuple.tuple())), Kind.UNKNOWN);
+        assertKind(
+                failure(VertxFencingGuard.create(plain, HASTY).update(resource, token, DELETE_NONE, Tuple.tuple())),
+                Kind.UNKNOWN);
         proxy.heal();
 
         assertThat(await(unprepared.update(resource, token, DELETE_NONE, Tuple.tuple())))
@@ -212,7 +215,9 @@ class VertxFencingGuardTest {
         Pool impatient = pool(
                 new PoolOptions()
                         .setMaxSize(1)
-                        .setConnectionTimeout(100).setConnectionTimeoutUnit(TimeUnit.MILLISECONDS), true);
+                        .setConnectionTimeout(100)
+                        .setConnectionTimeoutUnit(TimeUnit.MILLISECONDS),
+                true);
         // A login that does not end takes the only place, so no connection has to be ready within the pool's timeout.
         proxy.holdReplies();
         impatient.getConnection().onSuccess(SqlConnection::close);

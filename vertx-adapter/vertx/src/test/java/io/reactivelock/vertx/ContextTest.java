@@ -93,8 +93,7 @@ class ContextTest {
                     return vertx.timer(1);
                 }))
                 .onComplete(worked -> note.run())
-                .compose(worked ->
-                        locks.acquire(REQUEST))
+                .compose(worked -> locks.acquire(REQUEST))
                 .compose(lease -> {
                     backend.endLease(lease.name());
                     return lease.lost();
@@ -106,8 +105,7 @@ class ContextTest {
     }
 
     private Future<LeaseLostException> loseLeaseDuringWork() {
-        return locks.withLock(
-                        REQUEST, lease -> {
+        return locks.withLock(REQUEST, lease -> {
                     backend.endLease(lease.name());
                     return Promise.<LeaseLostException>promise().future();
                 })
@@ -220,7 +218,8 @@ class ContextTest {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         FaultyLockBackend slow = FaultyLockBackend.around(InMemoryLockBackend.create(time), time);
         slow.next(LockOperation.ENQUEUE, LockFault.delayReply(Duration.ofMillis(1)));
-        VertxLockClient timed = VertxLockClient.create(vertx, slow, LockClientOptions.defaults().scheduler(time));
+        VertxLockClient timed =
+                VertxLockClient.create(vertx, slow, LockClientOptions.defaults().scheduler(time));
         ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
         assertThatThrownBy(() -> on(context, () -> {
                     Future<Void> work = timed.withLock(
@@ -229,7 +228,8 @@ class ContextTest {
                                 return Future.succeededFuture();
                             });
                     // The event loop stays busy while another thread delivers the grant, and lets the lease expire.
-                    CompletableFuture.runAsync(() -> time.advanceTimeBy(Duration.ofSeconds(1))).join();
+                    CompletableFuture.runAsync(() -> time.advanceTimeBy(Duration.ofSeconds(1)))
+                            .join();
                     return work;
                 }))
                 .isInstanceOf(LeaseLostException.class);

@@ -42,7 +42,8 @@ class UndeployRaceTest {
     private static final int NAMES = 8;
 
     /** A race needs two loops, and loops beyond the cores only wait for each other. */
-    private static final int LOOPS = Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
+    private static final int LOOPS =
+            Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -64,7 +65,8 @@ class UndeployRaceTest {
 
     private static LockRequest request(int i) {
         return LockRequest.of("lock-" + i % NAMES)
-                .leaseTime(Duration.ofHours(1)).waitTime(Duration.ofHours(1));
+                .leaseTime(Duration.ofHours(1))
+                .waitTime(Duration.ofHours(1));
     }
 
     /** Deploys a verticle that holds, releases or works under a lock, and undeploys it at a random moment. */
@@ -130,7 +132,9 @@ class UndeployRaceTest {
                         .compose(lease -> lease.orElseThrow().release());
             case 2 -> locks.withLock(request(i), lease -> Future.succeededFuture());
             default ->
-                locks.acquire(request(i)).onSuccess(lease -> server.endLease(lease.name())).compose(VertxLease::lost);
+                locks.acquire(request(i))
+                        .onSuccess(lease -> server.endLease(lease.name()))
+                        .compose(VertxLease::lost);
         };
         for (int i = 0; i < 100; i++) {
             int number = i;

@@ -46,7 +46,8 @@ class UndeployTest {
     private static final LockRequest REQUEST =
             LockRequest.of(NAME).leaseTime(Duration.ofHours(1)).waitTime(Duration.ofHours(1));
 
-    private static final LockClientOptions PATIENT = LockClientOptions.defaults().disposeTimeout(Duration.ofHours(1));
+    private static final LockClientOptions PATIENT =
+            LockClientOptions.defaults().disposeTimeout(Duration.ofHours(1));
 
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryLockBackend server = InMemoryLockBackend.create();

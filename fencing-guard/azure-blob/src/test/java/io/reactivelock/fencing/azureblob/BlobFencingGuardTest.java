@@ -12,6 +12,7 @@ import io.reactivelock.fencing.RecordFencingGuard;
 import io.reactivelock.fencing.RecordGuardContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
+import io.reactivelock.testservers.ReplyDelay;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,6 +20,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 @Tag("full")
+@Tag("delayed")
 class BlobFencingGuardTest implements RecordGuardContract {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);
@@ -41,7 +43,7 @@ class BlobFencingGuardTest implements RecordGuardContract {
     /** The emulator is slow. {@code -Dstale.writes=20000} raises the number. */
     @Override
     public int tries() {
-        return Integer.getInteger("stale.writes", 200);
+        return Integer.getInteger("stale.writes", ReplyDelay.rounds(200, 8));
     }
 
     @Override

@@ -37,6 +37,7 @@ import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
 import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
 
 @Tag("full")
+@Tag("delayed")
 class DynamoFencingGuardTest implements RecordGuardContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);

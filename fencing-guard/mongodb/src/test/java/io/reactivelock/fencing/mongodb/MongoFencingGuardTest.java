@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import reactor.core.publisher.Mono;
 
 @Tag("full")
+@Tag("delayed")
 class MongoFencingGuardTest implements RecordGuardContract {
     private static MongoClient client;
     private static MongoCollection<Document> collection;

@@ -22,10 +22,12 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
+@Tag("delayed")
 class RedisFencingGuardTest implements RecordGuardContract {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

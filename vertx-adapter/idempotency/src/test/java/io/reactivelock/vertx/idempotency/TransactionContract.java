@@ -96,7 +96,8 @@ abstract class TransactionContract extends ServedShop {
         Promise<SqlConnection> kept = Promise.promise();
         IdempotentWork endless = (context, transaction) -> {
             kept.complete(transaction);
-            return pay(context, transaction).compose(paid -> Promise.<IdempotentResponse>promise().future());
+            return pay(context, transaction)
+                    .compose(paid -> Promise.<IdempotentResponse>promise().future());
         };
 
         // The limit also covers the steps before the work, so a slower machine needs a longer limit to reach the work.
