@@ -22,7 +22,7 @@ interface HoldContract extends LockSubjectSource {
             Lease lease = scene.await(scene.client.acquire(scene.renewingRequest()));
             FencingToken token = lease.token();
             long validUntil = validUntil(lease);
-            scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, 6));
+            scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, Rounds.of(6, 4)));
             // the client repeats a renewal that is not answered yet, so the calls alone prove no extension
             long halfAnInterval = leaseTime().dividedBy(10).toNanos();
             scene.awaitUntil(() -> validUntil(lease) - validUntil > halfAnInterval);
@@ -70,7 +70,7 @@ interface HoldContract extends LockSubjectSource {
             scene.network.next(LockOperation.RENEW, LockFault.refuse(Kind.TRANSIENT));
             scene.network.next(LockOperation.RENEW, LockFault.breakOff());
             Lease lease = scene.await(scene.client.acquire(scene.renewingRequest()));
-            scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, 6));
+            scene.awaitEnd(scene.network.whenCalled(LockOperation.RENEW, Rounds.of(6, 4)));
             assertThat(lease.isValid()).isTrue();
         }
         try (Scene scene = Scene.withSkippingClock(this)) {

@@ -144,7 +144,7 @@ public interface PermitsContract extends WaitQueueContract {
         try (TurnRecorder unheeded = new TurnRecorder(silent.waitQueue().orElseThrow(), time())) {
             List<Holder> waiters = lineUp(silent, name);
             assertServesBehindTheDead(name, holder);
-            assertThat(unheeded.seenOf(waiters.toArray(Holder[]::new))).isNotEmpty();
+            unheeded.awaitAny(waiters);
         }
         time().await(silent.close().thenReturn(true));
     }

@@ -101,7 +101,8 @@ final class Scene implements AutoCloseable {
 
     /** Returns a request with frequent renewals and a lease long enough to survive a slow machine. */
     LockRequest renewingRequest() {
-        return request().renewalInterval(source.leaseTime().dividedBy(5));
+        // renewals that come faster than a delayed server answers would pile up on their connection
+        return request().renewalInterval(source.leaseTime().dividedBy(Rounds.of(5, 1)));
     }
 
     /** Returns a request with frequent renewals, whose lease is valid until {@link #skipLeaseTime()}. */

@@ -45,6 +45,12 @@ final class TurnRecorder implements AutoCloseable {
                 .next());
     }
 
+    void awaitAny(List<Holder> holders) {
+        time.await(signals.mapNotNull(TurnRecorder::calledBy)
+                .filter(holders::contains)
+                .next());
+    }
+
     /** Waits until the holder, or its whole client, is told to enqueue again. Ignores the initial recheck. */
     void awaitRecall(Holder holder) {
         time.await(signals.skip(1)
