@@ -1,0 +1,47 @@
+package io.reactivelock.generated.surroundings;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+
+/** The threads of holders. */
+final class Threads {
+    static final Executor PLATFORM = task -> {
+        Thread thread = new Thread(task, "holder");
+        thread.setDaemon(true);
+        thread.start();
+    };
+
+    private Threads() {}
+
+    /** Skips the test on a Java that has no virtual threads. */
+    static Executor virtual() {
+        assumeTrue(Runtime.version().feature() >= 21, "virtual threads need Java 21");
+        try {
+            return (Executor)
+                    Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("Java 21 has this method", e);
+        }
+    }
+
+    /** Keeps all other virtual threads of the JVM from running, for a time from now. It uses no processor. */
+    static void occupyCarriers(Duration time) {
+        long end = System.nanoTime() + time.toNanos();
+        int carriers = Integer.getInteger(
+                "jdk.virtualThreadScheduler.parallelism", Runtime.getRuntime().availableProcessors());
+        for (int i = 0; i < carriers; i++) {
+            // The walker calls its function from native code, which pins a virtual thread to its carrier.
+            virtual()
+                    .execute(() -> StackWalker.getInstance().walk(frames -> {
+                        while (end - System.nanoTime() > 0) {
+                            LockSupport.parkNanos(end - System.nanoTime());
+                        }
+                        return true;
+                    }));
+        }
+    }
+}
