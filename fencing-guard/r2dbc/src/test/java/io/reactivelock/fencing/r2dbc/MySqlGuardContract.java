@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** All contracts on one MySQL or MariaDB server with one driver. */
 public abstract class MySqlGuardContract {
@@ -163,6 +164,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Takeovers extends MySqlTakeoverContract {
         Takeovers() {
             super(pair());

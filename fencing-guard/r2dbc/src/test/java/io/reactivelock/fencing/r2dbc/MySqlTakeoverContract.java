@@ -26,13 +26,13 @@ import reactor.core.publisher.Mono;
  * The sessions that a next holder ends on MySQL and MariaDB, and those that it must spare. The earlier holder is a
  * plain session that calls the guard's procedures as a fenced connection does, and then pauses.
  */
-abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardDatabase> {
+public abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardDatabase> {
     private static final FencingGuardOptions BRIEF = PATIENT.lockTimeout(Duration.ofSeconds(1));
     private static final String SWITCH = "CREATE PROCEDURE fencing_guard_ends_no_session() BEGIN END";
 
     private final List<Connection> holders = new ArrayList<>();
 
-    MySqlTakeoverContract(GuardPair<MySqlGuardDatabase> pair) {
+    protected MySqlTakeoverContract(GuardPair<MySqlGuardDatabase> pair) {
         super(pair);
     }
 
