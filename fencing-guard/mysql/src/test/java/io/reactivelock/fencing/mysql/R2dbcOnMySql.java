@@ -9,19 +9,20 @@ import io.reactivelock.fencing.r2dbc.R2dbcSubject;
 import io.reactivelock.fencing.r2dbc.RoundTripContract;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlServer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.TestInstance;
 
 /** The contracts over R2DBC. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class R2dbcOnMySql extends MySqlGuardContract {
+    /** One test instance for a whole class could keep its database, but JUnit would then never run tests side by side. */
+    private static final Map<Class<?>, MySqlGuardDatabase> DATABASES = new ConcurrentHashMap<>();
+
     private final Supplier<MySqlServer> server;
     private final Function<MySqlDatabase, String> url;
     private final RoundTripContract.Limits roundTrips;
-    private MySqlGuardDatabase database;
 
     R2dbcOnMySql(
             Supplier<MySqlServer> server, Function<MySqlDatabase, String> url, RoundTripContract.Limits roundTrips) {
@@ -30,13 +31,10 @@ abstract class R2dbcOnMySql extends MySqlGuardContract {
         this.roundTrips = roundTrips;
     }
 
-    @BeforeAll
-    void createDatabase() {
-        database = MySqlGuardDatabase.create(server.get(), url);
-    }
-
     @Override
     protected GuardPair<MySqlGuardDatabase> pair() {
+        MySqlGuardDatabase database =
+                DATABASES.computeIfAbsent(getClass(), test -> MySqlGuardDatabase.create(server.get(), url));
         return new GuardPair<>(database, R2dbcSubject::open);
     }
 
