@@ -1,0 +1,2 @@
+// include docs/vertx.md:30
+// prints Sold: 1
