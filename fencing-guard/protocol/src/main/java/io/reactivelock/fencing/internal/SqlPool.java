@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardOptions;
+import java.util.List;
 import reactor.core.publisher.Mono;
 
 /**
@@ -14,6 +15,11 @@ public interface SqlPool<C> extends ProbeSource<C> {
 
     /** Borrows a connection for each subscription. The protocol never cancels the request. */
     Mono<SqlSession<C>> borrow();
+
+    /** Returns one request for each group of idle connections, because a pool can keep those of its threads apart. */
+    default List<Mono<SqlSession<C>>> borrowFromEachGroup() {
+        return List.of(Mono.defer(this::borrow));
+    }
 
     /** Returns a session on a caller's connection. The protocol never closes it. */
     SqlSession<C> ofCaller(C connection);

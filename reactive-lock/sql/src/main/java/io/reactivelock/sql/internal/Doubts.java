@@ -1,8 +1,10 @@
 package io.reactivelock.sql.internal;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
+import java.util.function.Supplier;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.util.Logger;
@@ -13,7 +15,7 @@ import reactor.util.Loggers;
  * forgotten flow kills them all, and the callers would otherwise find them one after another. Thread-safe. (G14)
  *
  * <p>Each test keeps its connection, so that the next test gets another one. The first quick answer ends the series. At
- * most one test waits for the pool at a time.
+ * most one test of a series waits for the pool at a time.
  */
 public final class Doubts {
 
@@ -22,31 +24,43 @@ public final class Doubts {
     /** A connection that has not answered after this time is left to its test, and the next one is borrowed. */
     private static final Duration QUICK = Duration.ofMillis(100);
 
-    private final Function<Runnable, Mono<?>> test;
+    private final Supplier<List<Test>> series;
     private final AtomicBoolean isRunning = new AtomicBoolean();
 
+    /** The test of one idle connection. */
+    @FunctionalInterface
+    public interface Test {
+        /** Borrows a connection, runs the callback, sends a statement, and gives up a dead connection. */
+        Mono<?> start(Runnable hasBorrowed);
+    }
+
+    public Doubts(Test test) {
+        this(() -> List.of(test));
+    }
+
     /**
-     * @param test borrows a connection, runs the callback, sends a statement, and gives up a silent connection
+     * @param series returns a test for each group of connections that the pool keeps apart
      */
-    public Doubts(Function<Runnable, Mono<?>> test) {
-        this.test = test;
+    public Doubts(Supplier<List<Test>> series) {
+        this.series = series;
     }
 
     /** Starts the tests unless they are running. */
     public void raise() {
         if (isRunning.compareAndSet(false, true)) {
-            Mono.defer(this::next)
-                    .repeat(Lender.MOST_DEAD)
-                    .takeWhile(isSlow -> isSlow)
+            Flux.defer(() -> Flux.fromIterable(series.get()))
+                    .flatMap(test -> Mono.defer(() -> next(test))
+                            .repeat(Lender.MOST_DEAD)
+                            .takeWhile(isSlow -> isSlow))
                     .doFinally(end -> isRunning.set(false))
                     .subscribe();
         }
     }
 
     /** Starts one test, and emits whether its connection has failed to answer quickly. */
-    private Mono<Boolean> next() {
+    private static Mono<Boolean> next(Test test) {
         Sinks.One<Boolean> isSlow = Sinks.one();
-        test.apply(() -> Mono.delay(QUICK).subscribe(late -> isSlow.tryEmitValue(true)))
+        test.start(() -> Mono.delay(QUICK).subscribe(late -> isSlow.tryEmitValue(true)))
                 .doOnError(e -> LOG.debug("An idle connection has failed its test", e))
                 .onErrorComplete()
                 .subscribe(null, null, () -> isSlow.tryEmitValue(false));

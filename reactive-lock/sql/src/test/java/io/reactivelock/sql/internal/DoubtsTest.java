@@ -3,6 +3,7 @@ package io.reactivelock.sql.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,18 @@ class DoubtsTest {
         time.advanceTimeBy(Duration.ofMinutes(1));
 
         assertThat(tests).hasValue(10);
+    }
+
+    @Test
+    void aQuickAnswerEndsOnlyTheSeriesOfItsGroup() { // G14
+        Doubts.Test healthy = borrowed -> Mono.just("answer").doFirst(borrowed);
+        Doubts.Test silent =
+                borrowed -> (tests.incrementAndGet() <= 3 ? Mono.never() : Mono.just("answer")).doFirst(borrowed);
+
+        new Doubts(() -> List.of(healthy, silent)).raise();
+        time.advanceTimeBy(Duration.ofMinutes(1));
+
+        assertThat(tests).hasValue(4);
     }
 
     @Test

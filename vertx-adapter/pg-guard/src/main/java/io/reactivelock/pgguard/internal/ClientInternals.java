@@ -144,10 +144,15 @@ public final class ClientInternals {
 
     /** Returns a factory of pools with one connection like a {@link #session}, if the client shows its options. */
     static Optional<Supplier<Pool>> twinPool(Object session) {
+        return context(session)
+                .flatMap(loop -> options(session)
+                        .map(options -> () -> Pool.pool(loop.owner(), options, new PoolOptions().setMaxSize(1))));
+    }
+
+    /** Returns the context on whose event loop a {@link #session} runs, if the client shows it. */
+    static Optional<Context> context(Object session) {
         try {
-            Context loop = (Context) method(session.getClass(), "context").invoke(session);
-            return options(session)
-                    .map(options -> () -> Pool.pool(loop.owner(), options, new PoolOptions().setMaxSize(1)));
+            return Optional.of((Context) method(session.getClass(), "context").invoke(session));
         } catch (ReflectiveOperationException | ClassCastException hidden) {
             return Optional.empty();
         }

@@ -1,5 +1,6 @@
 package io.reactivelock.pgguard.internal;
 
+import io.netty.channel.EventLoop;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.Dialect;
 import io.reactivelock.fencing.internal.SqlPool;
@@ -14,8 +15,10 @@ import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +34,9 @@ public final class ClientPool implements SqlPool<SqlConnection> {
 
     /** The latest borrowed session, whose address and login lead to a connection outside the pool. */
     private volatile @Nullable Object latest;
+
+    /** A borrowed session of each event loop, whose context leads to the idle connections of that loop. */
+    private final Map<EventLoop, Object> ofLoops = new ConcurrentHashMap<>();
 
     public ClientPool(Pool pool, boolean isMySql) {
         this.pool = Objects.requireNonNull(pool, "pool");
@@ -60,7 +66,20 @@ public final class ClientPool implements SqlPool<SqlConnection> {
     private ClientSession borrowed(SqlConnection connection) {
         ClientSession session = (isMySql ? new ClientSession(this, connection) : new PgSession(this, connection));
         latest = session.identity();
+        ClientInternals.pipeline(session.identity())
+                .ifPresent(handlers -> ofLoops.putIfAbsent(handlers.channel().eventLoop(), session.identity()));
         return session.listen();
+    }
+
+    /** The pool opens a new connection for a borrower before it lends an idle one of another event loop. */
+    @Override
+    public List<Mono<SqlSession<SqlConnection>>> borrowFromEachGroup() {
+        List<Mono<SqlSession<SqlConnection>>> requests = ofLoops.values().stream()
+                .flatMap(session -> ClientInternals.context(session).stream())
+                .map(loop -> Mono.<Void>create(sink -> loop.runOnContext(onLoop -> sink.success()))
+                        .then(borrow()))
+                .toList();
+        return requests.isEmpty() ? List.of(borrow()) : requests;
     }
 
     /** A pool of its own opens the connection, because all of the application's may be waiting. */
