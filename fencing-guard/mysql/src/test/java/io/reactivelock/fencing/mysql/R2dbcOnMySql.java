@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Nested;
 
 /** The contracts over R2DBC. */
 abstract class R2dbcOnMySql extends MySqlGuardContract {
-    /** One test instance for a whole class could keep its database, but JUnit would then never run tests side by side. */
+    /** With one test instance for a whole class, JUnit would never run its tests side by side. */
     private static final Map<Class<?>, MySqlGuardDatabase> DATABASES = new ConcurrentHashMap<>();
 
     private final Supplier<MySqlServer> server;

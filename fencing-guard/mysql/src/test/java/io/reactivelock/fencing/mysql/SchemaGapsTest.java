@@ -33,7 +33,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
-/** A schema of the previous release and a missing right cause a warning, and the guard works as far as it safely can. */
+/** A schema of the previous release and a missing right cause a warning, and the guard works where it is safe. */
 @Tag("full")
 @Isolated("replaces the loggers")
 @Execution(ExecutionMode.SAME_THREAD)

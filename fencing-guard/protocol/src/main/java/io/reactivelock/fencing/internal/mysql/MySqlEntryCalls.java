@@ -185,8 +185,8 @@ final class MySqlEntryCalls {
     }
 
     /**
-     * Translates a refusal that follows a statement which can commit. A fence rises past such a statement only if it has
-     * missed the named lock. A stale token would claim that nothing was written, which nobody knows. (E23)
+     * Translates a refusal that follows a statement which can commit. A fence rises past such a statement only if it
+     * has missed the named lock. A stale token would claim that nothing was written, which nobody knows. (E23)
      */
     Throwable ofCheckAfterStatement(Throwable error) {
         Throwable translated = ofCheck(error);

@@ -25,8 +25,8 @@ final class MySqlFenceSql {
     static final String COMMIT = "CALL fencing_guard_commit()";
 
     /**
-     * Precedes a call that changes a fence, and that limits its own waits. MariaDB's limit for a statement covers a whole
-     * procedure, so a short one would stop each advance before it gets past a paused holder.
+     * Precedes a call that changes a fence, and that limits its own waits. MariaDB's limit for a statement covers a
+     * whole procedure, so a short one would stop each advance before it gets past a paused holder.
      */
     static final String UNLIMITED = "/*M! SET STATEMENT max_statement_time = 0 FOR */ ";
 

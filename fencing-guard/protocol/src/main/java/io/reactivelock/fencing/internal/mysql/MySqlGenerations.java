@@ -17,6 +17,11 @@ import reactor.util.Loggers;
  * procedures ignore that switch. Thread-safe.
  */
 final class MySqlGenerations {
+    private static final String OUTDATED = "The guard's newest procedures are missing or not granted to this user, so"
+            + " it uses those of an earlier release. With them, your procedures run inside a transaction, and a write"
+            + " with a token that was never advanced does not stop an earlier holder's procedure. Run createSchema()"
+            + " or its SQL script, and grant EXECUTE on the new procedures";
+
     private static final long NEXT_LOOK_SECONDS = 60;
 
     private final MySqlErrors errors;
@@ -59,17 +64,12 @@ final class MySqlGenerations {
 
     private void noteMissing() {
         if (missedAt == null) {
-            Loggers.getLogger(MySqlGenerations.class)
-                    .warn(
-                            "The guard's newest procedures are missing or not granted to this user, so it uses those of an"
-                                    + " earlier release. With them, your procedures run inside a transaction, and a write with a token"
-                                    + " that was never advanced does not stop an earlier holder's procedure. Run createSchema() or its"
-                                    + " SQL script, and grant EXECUTE on the new procedures");
+            Loggers.getLogger(MySqlGenerations.class).warn(OUTDATED);
         }
         missedAt = now();
     }
 
     private static long now() {
-        return Schedulers.parallel().now(TimeUnit.NANOSECONDS) / 1_000_000_000;
+        return TimeUnit.NANOSECONDS.toSeconds(Schedulers.immediate().now(TimeUnit.NANOSECONDS));
     }
 }

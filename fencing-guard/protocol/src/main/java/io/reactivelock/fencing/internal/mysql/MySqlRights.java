@@ -81,9 +81,10 @@ final class MySqlRights {
                 .filter(routines -> !routines.isEmpty())
                 .doOnNext(routines -> Loggers.getLogger(MySqlRights.class)
                         .warn(
-                                "The routines {} run as another user, so the next holder may lack the right to end a session"
-                                        + " that has lost its lock inside one. If you call them under a lock, let"
-                                        + " fencing_guard_end_entry run as an administrator; see docs/fencing-mysql.md",
+                                "The routines {} run as another user, so the next holder may lack the right to end a"
+                                        + " session that has lost its lock inside one. If you call them under a lock,"
+                                        + " let fencing_guard_end_entry run as an administrator; see"
+                                        + " docs/fencing-mysql.md",
                                 routines))
                 .then();
     }

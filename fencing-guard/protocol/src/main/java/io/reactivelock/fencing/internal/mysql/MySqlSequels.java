@@ -50,7 +50,7 @@ final class MySqlSequels {
                 || statement.has(StatementKind.BEGIN);
     }
 
-    /** A text that writes and rolls back needs the check's savepoint, which shows after a failure how far it has run. */
+    /** A text that writes and rolls back needs the check's savepoint, which shows how far it has run. */
     static boolean needsCheck(UserStatement statement) {
         return mayCommit(statement) || (statement.ends() && statement.mayWrite());
     }
@@ -73,7 +73,7 @@ final class MySqlSequels {
     }
 
     /**
-     * Follows plain writes in a hidden transaction. The server keeps what preceded a failure, as auto-commit would have.
+     * Follows plain writes in a hidden transaction. The server keeps what preceded a failure, as auto-commit would.
      * But a deadlock also undoes the earlier statements, whose counts the driver reports, and the driver may have sent
      * further ones since. Nothing is committed then.
      */
