@@ -277,7 +277,17 @@ final class PostgresEntries implements Entries {
         }
         if (isHidden && hasFailed && hasEntered) {
             // The driver may have failed by itself, after a write. The entry still holds, and a check could only fail.
-            return PostgresDialect.confirmed(what, link.sendPatiently("COMMIT")).thenReturn(Sequel.LEAVE);
+            // The commit of an aborted transaction would roll back in silence, and leave a batch its earlier counts.
+            String commit = statement.has(StatementKind.SERIES) ? "SELECT 1; COMMIT" : "COMMIT";
+            return PostgresDialect.confirmed(what, link.sendPatiently(commit))
+                    .onErrorMap(
+                            this::isAborted,
+                            aborted -> new FencingGuardException(
+                                    Kind.TRANSIENT,
+                                    what + ": the server has rolled back all statements of this batch, because one has"
+                                            + " failed; correct that one, and send the batch again",
+                                    null))
+                    .thenReturn(Sequel.LEAVE);
         }
         return Mono.just(isHidden ? Sequel.COMMIT : Sequel.STAY);
     }
