@@ -49,7 +49,8 @@ class PostgresLeaseTest extends PostgresLeaseContract {
         database.execute("CREATE TABLE sale (id int CHECK (id < 1000))");
         PostgresServer server = database.server();
         try (PgBouncer bouncer = PgBouncer.start(server, database.schema(), "transaction")) {
-            String url = "jdbc:postgresql://127.0.0.1:" + bouncer.port() + "/" + server.database() + "?prepareThreshold=0";
+            String url =
+                    "jdbc:postgresql://127.0.0.1:" + bouncer.port() + "/" + server.database() + "?prepareThreshold=0";
             DataSource pooled = JdbcFencingGuard.create(
                             new DriverManagerDataSource(url, server.username(), server.password()), OPTIONS)
                     .dataSource();

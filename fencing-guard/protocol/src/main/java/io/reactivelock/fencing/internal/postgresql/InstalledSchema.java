@@ -142,11 +142,10 @@ final class InstalledSchema {
         isOutdated = false;
     }
 
-    /** Returns the statement with which a transaction enters a resource. */
-    String entry(Link<?> link) {
-        // The server keeps the plan of a prepared query, but not that of a CALL. The condition spares the reply a row.
+    /** Returns the statement with which a transaction enters a resource. Neither form replies with a row. */
+    String entry(boolean asQuery) {
         String version = isOutdated ? "(" : "_2(";
-        return calls.preparesScripts(link)
+        return asQuery
                 ? "SELECT WHERE fencing_guard_enter_prepared" + version + PostgresText.LEASE + ") ISNULL"
                 : "CALL fencing_guard3_enter" + version + PostgresText.LEASE + ")";
     }

@@ -193,7 +193,8 @@ final class PostgresEntries implements Entries {
     /** Enters for the whole session after a script, and emits false behind a pooler. */
     private Mono<Boolean> enterSession(PostgresScript script) {
         // The entry of the transaction demands the triggers, on which that of the session rests too.
-        return sessionEntry.enter(entering(script.add(PostgresFences.OWN_BEGIN)), this::own);
+        // It is a query, because JDBC cannot tell the reply to a CALL from the end of all replies.
+        return sessionEntry.enter(entering(script.add(PostgresFences.OWN_BEGIN), true), this::own);
     }
 
     /**
@@ -409,8 +410,13 @@ final class PostgresEntries implements Entries {
         return fences.advancing(new PostgresScript(), due);
     }
 
+    /** The server keeps the plan of a prepared query, but not that of a CALL, which is cheaper in a plain text. */
     private PostgresScript entering(PostgresScript script) {
-        String call = dialect.schema().entry(link);
+        return entering(script, dialect.calls().preparesScripts(link));
+    }
+
+    private PostgresScript entering(PostgresScript script, boolean asQuery) {
+        String call = dialect.schema().entry(asQuery);
         leases.forEach(lease -> script.add(call, lease));
         return script;
     }
