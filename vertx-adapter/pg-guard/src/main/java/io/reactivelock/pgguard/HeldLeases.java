@@ -41,8 +41,8 @@ final class HeldLeases implements Leases {
     }
 
     /**
-     * Stops the writes under a lease, before its call reports the loss. The work itself goes on, because a future cannot
-     * be cancelled, and its commit would follow a caller's read that has found nothing. (B7)
+     * Stops the writes under a lease, before its call reports the loss. The work itself goes on, because a future
+     * cannot be cancelled, and its commit would follow a caller's read that has found nothing. (B7)
      */
     void stopWrites(LeaseLostException lost) {
         Held entry = held.get(lost.loss().token().holder());

@@ -254,7 +254,7 @@ public final class GuardTransaction<C> {
         });
     }
 
-    /** Looks for a cancel again after a step that has waited, because the caller may have heard of a lost lease by then. */
+    /** Looks for a cancel again after a wait, because the caller may have heard of a lost lease by then. (B7) */
     private Mono<?> unlessCancelled(Function<GuardTransaction<?>, Mono<?>> commit) {
         return Mono.defer(() -> link.isCancelled() ? link.unlessCancelled(Mono.never()) : commit.apply(this));
     }

@@ -18,8 +18,8 @@ import reactor.util.context.Context;
  * A driver's publisher that counts at the gate from its subscription to its end. A cancel waits for the first signal,
  * which proves that the driver has sent the request.
  *
- * <p>The end of a transaction waits for this request, whose subscriber may in turn wait for that end, as when it commits
- * for each row. An application's request then reads ahead of its subscriber, as far as a driver's buffer would reach.
+ * <p>The end of a transaction waits for this request, whose subscriber may in turn wait for that end, as with a
+ * commit for each row. An application's request then reads ahead, as far as a driver's buffer would reach.
  */
 final class GatedRequest extends Flux<Object> {
     private final Publisher<?> source;

@@ -15,8 +15,8 @@ import reactor.core.publisher.Sinks;
 
 /**
  * The segments of one result, between the guard that reads them from the driver and the application that reads them
- * later. The guard's calls follow each other; the reader can be on any thread. Each row keeps its buffer until the reader
- * has had it, or until the result is discarded.
+ * later. The guard's calls follow each other; the reader can be on any thread. Each row keeps its buffer until the
+ * reader has had it, or until the result is discarded.
  */
 final class HeldResult {
     private final Queue<Held> held = new ArrayDeque<>(2);
@@ -104,7 +104,7 @@ final class HeldResult {
         return hasRows;
     }
 
-    /** Releases the segments up to the first row, and returns the wait until that row is gone, or null without a row. */
+    /** Releases the segments up to the first row, and returns the wait until it is freed, or null without a row. */
     @Nullable
     Mono<Void> releaseRow() {
         for (Held first = held.poll(); first != null; first = held.poll()) {

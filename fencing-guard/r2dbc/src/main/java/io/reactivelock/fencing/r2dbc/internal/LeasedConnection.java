@@ -7,7 +7,6 @@ import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
-import io.reactivelock.fencing.internal.Beginning;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.OptionalSteps;
@@ -22,13 +21,10 @@ import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Step;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcHandle.Origin;
 import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
-import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -170,7 +166,7 @@ final class LeasedConnection {
                 }));
     }
 
-    /** A part that runs in the turn of its series was asked for before any rollback or close that waits for that turn. */
+    /** A part in the turn of its series is older than any rollback or close that waits for that turn. */
     private Flux<Object> send(UserRequest request, TurnQueue queue, Supplier<Mono<Void>> first) {
         Mono<Flux<Object>> routed = Mono.create(sink -> {
             boolean isBehindRollback = queue == turns && rollbacks.get() > 0;
@@ -232,10 +228,9 @@ final class LeasedConnection {
         boolean isAlone = !isInTransaction();
         transaction.requireCheckable(statement, isAlone);
         if (transaction.watches(statement, isAlone)) {
-            WatchedRequest.Steps steps = (body, isCancelled) -> watched(statement, body, isCancelled);
             return turn.handOver(
                     request.parts().isEmpty()
-                            ? WatchedRequest.run(session(), turn, steps, request, isAlone)
+                            ? WatchedRequest.run(session(), turn, () -> steps(statement), request, isAlone)
                             : Series.run(request.parts(), Driver.of(session()), turn, turns, this::send));
         }
         Flux<Object> gated = R2dbcHandle.gated(
@@ -254,49 +249,11 @@ final class LeasedConnection {
         });
     }
 
-    /** Runs a statement between the guard's steps. In auto-commit, it gets a transaction of its own. */
-    private Mono<Boolean> watched(
-            UserStatement statement, Function<Gate, Mono<Void>> body, BooleanSupplier isCancelled) {
+    /** In auto-commit, a statement gets a transaction of its own. */
+    private GuardSteps steps(UserStatement statement) {
         boolean isAlone = !isInTransaction();
         ApplicationTransaction<Connection> transaction = isAlone ? chain.on(real, notes) : current;
-        Gate gate = transaction.newGate(statement);
-        state.onWatched(isAlone);
-        Mono<Void> before = isAlone
-                ? orRollBack(
-                        transaction,
-                        transaction
-                                .locate()
-                                .then(Mono.defer(
-                                        () -> transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty()))))
-                : transaction
-                        .before(statement, state.isReadOnly())
-                        .then(statement.ends() ? Mono.defer(transaction::renewGate) : Mono.empty());
-        // A lost lease cancels its work and is reported at once, so the guard must not commit behind that report.
-        Mono<Void> unlessLost =
-                Mono.defer(() -> isAlone && isCancelled.getAsBoolean() && !transaction.mayCommit(statement)
-                        ? orRollBack(transaction, failIfLost())
-                        : Mono.empty());
-        Mono<Void> after = gate.close()
-                .then(unlessLost)
-                .then(Mono.defer(() -> transaction.after(statement, gate.hasFailedRequest())))
-                .onErrorResume(e -> follow(transaction, false).then(Mono.error(e)))
-                .flatMap(staysOpen -> follow(transaction, staysOpen));
-        return before.then(Mono.defer(() -> {
-                    notes.sending(statement);
-                    return body.apply(gate)
-                            .onErrorResume(e -> {
-                                gate.noteFailedRequest();
-                                return after.onErrorComplete().then(Mono.error(e));
-                            })
-                            .then(after);
-                }))
-                .doOnTerminate(() -> state.onStepEnded(transaction.isUnusable()))
-                .then(Mono.fromSupplier(() -> !transaction.isUnusable()));
-    }
-
-    private static Mono<Void> orRollBack(ApplicationTransaction<Connection> transaction, Mono<Void> step) {
-        return step.onErrorResume(
-                e -> transaction.rollBack(Mono.empty()).onErrorComplete().then(Mono.error(e)));
+        return new GuardSteps(transaction, statement, isAlone, state, notes, Mono.defer(this::failIfLost), staysOpen -> follow(transaction, staysOpen));
     }
 
     private Mono<Void> failIfLost() {
@@ -332,27 +289,11 @@ final class LeasedConnection {
     }
 
     private Mono<Void> beginNow(@Nullable TransactionDefinition definition) {
-        boolean asksReadOnly =
-                definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
-        state.onBegin(isInTransaction(), asksReadOnly);
+        state.onBegin(isInTransaction(), Definitions.asksReadOnly(definition));
         // r2dbc-mariadb decides here whether it sends a BEGIN, and would count the guard's requests if it decided later
         Mono<Void> ofDriver =
                 Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
-        boolean setsIsolation =
-                definition != null && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) != null;
-        return current.begin(
-                ofDriver,
-                new Beginning(
-                        !asksReadOnly && !setsIsolation && isPlain(definition), state.isReadOnly(), setsIsolation));
-    }
-
-    /** A driver's own type of definition can have further attributes. */
-    private static boolean isPlain(@Nullable TransactionDefinition definition) {
-        return definition == null
-                || (definition.getClass().getName().startsWith("org.springframework.")
-                        && Objects.requireNonNullElse(
-                                        definition.getAttribute(TransactionDefinition.LOCK_WAIT_TIMEOUT), Duration.ZERO)
-                                .isZero());
+        return current.begin(ofDriver, Definitions.beginning(definition, state.isReadOnly()));
     }
 
     /** A commit that must wait for earlier requests does not begin if a lease is lost during that wait. */

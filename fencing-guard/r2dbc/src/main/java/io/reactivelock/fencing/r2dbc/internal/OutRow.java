@@ -7,7 +7,7 @@ import io.r2dbc.spi.RowMetadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The OUT parameters of a procedure as a row, as r2dbc-mariadb shows them to {@code map}. Their metadata are columns. */
+/** The OUT parameters of a procedure as a row, as r2dbc-mariadb shows them to {@code map}. */
 record OutRow(OutParameters values) implements Row, RowMetadata {
 
     @Override

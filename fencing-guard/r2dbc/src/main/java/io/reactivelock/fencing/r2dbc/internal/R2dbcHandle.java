@@ -47,7 +47,7 @@ final class R2dbcHandle extends Handle {
         /** A work of the guard, or the guard itself. Every reader needs the gate. */
         WORK,
 
-        /** An application, whose statement has reached the server before it has a result. A late reader sends nothing. */
+        /** An application, whose statement is sent before it has a result. A late reader sends nothing. */
         APPLICATION,
 
         /** An application, whose statement the driver sends only when its result is read. */
@@ -132,7 +132,7 @@ final class R2dbcHandle extends Handle {
         return origin == Origin.APPLICATION && target instanceof Result ? gate.admitIfOpen() : gate.admit(execution);
     }
 
-    /** Tells whether a request may get ahead of its subscriber. An early end would refuse results that still must send. */
+    /** Tells whether a request may get ahead of its subscriber. Its end would refuse results that still must send. */
     boolean mayReadAhead() {
         return origin == Origin.APPLICATION || (origin == Origin.APPLICATION_WHEN_READ && !emitsResults());
     }

@@ -78,8 +78,8 @@ final class RecordedStatement {
     }
 
     /**
-     * Binds at once in auto-commit, because a driver can copy a value that the application changes for the next binding.
-     * A transaction runs the driver's own statement, and would only pay for the copies.
+     * Binds at once in auto-commit, because a driver can copy a value that the application changes for the next
+     * binding. A transaction runs the driver's own statement, and would only pay for the copies.
      */
     private void closeBinding() {
         if (binds == null) {

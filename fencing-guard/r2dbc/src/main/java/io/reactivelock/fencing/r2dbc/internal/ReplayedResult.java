@@ -20,7 +20,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.SynchronousSink;
 
-/** The application's view of a {@link HeldResult}. It has the interfaces of the driver's result, and answers like it. */
+/** The application's view of a {@link HeldResult}. It has the interfaces and answers of the driver's result. */
 final class ReplayedResult extends Handle {
     private final HeldResult result;
     private final Driver driver;

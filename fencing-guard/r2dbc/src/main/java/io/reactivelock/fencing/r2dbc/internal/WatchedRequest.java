@@ -17,8 +17,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -58,7 +56,7 @@ final class WatchedRequest {
     private final Driver driver;
     private final UserRequest request;
     private final FluxSink<Object> subscriber;
-    private final Steps steps;
+    private final Supplier<GuardSteps> steps;
     private final Runnable passTurn;
 
     // The driver's signals follow each other, and the last step follows them.
@@ -66,17 +64,6 @@ final class WatchedRequest {
     private final List<Object> values = new ArrayList<>(0);
     private int heldRows;
     private @Nullable Throwable failure;
-
-    /** The guard's steps around a request. */
-    @FunctionalInterface
-    interface Steps {
-        /**
-         * Prepares the request, runs the body, takes the last step, and emits whether the connection is still usable.
-         *
-         * @param body reads the whole reply, and reports its errors to the gate instead of failing
-         */
-        Mono<Boolean> around(Function<Gate, Mono<Void>> body, BooleanSupplier isCancelled);
-    }
 
     /** A result that still holds segments, or may get some. */
     private final class Slot {
@@ -124,7 +111,7 @@ final class WatchedRequest {
     private record Count(long value) implements Result.UpdateCount {}
 
     private WatchedRequest(
-            R2dbcSession session, Steps steps, UserRequest request, FluxSink<Object> subscriber, Runnable passTurn) {
+            R2dbcSession session, Supplier<GuardSteps> steps, UserRequest request, FluxSink<Object> subscriber, Runnable passTurn) {
         this.session = session;
         this.driver = Driver.of(session);
         this.steps = steps;
@@ -139,7 +126,7 @@ final class WatchedRequest {
      * @param isAlone whether the connection is in auto-commit
      */
     static Flux<Object> run(
-            R2dbcSession session, RequestInTurn turn, Steps steps, UserRequest request, boolean isAlone) {
+            R2dbcSession session, RequestInTurn turn, Supplier<GuardSteps> steps, UserRequest request, boolean isAlone) {
         Supplier<UserRequest> again = isAlone && !request.statement().mayChangeTransaction() ? request.again() : null;
         return Flux.create(sink -> new WatchedRequest(session, steps, request, sink, turn.keep())
                         .start(request.publisher(), again))
@@ -147,7 +134,7 @@ final class WatchedRequest {
     }
 
     private void start(Publisher<?> ofDriver, @Nullable Supplier<UserRequest> again) {
-        steps.around(gate -> subscriber.isCancelled() ? Mono.empty() : readAll(ofDriver, gate), subscriber::isCancelled)
+        steps.get().around(gate -> subscriber.isCancelled() ? Mono.empty() : readAll(ofDriver, gate), subscriber::isCancelled)
                 .onErrorStop() // G11
                 .subscribe(
                         isUsable -> {
@@ -249,7 +236,7 @@ final class WatchedRequest {
         }
     }
 
-    /** MySQL has no RETURNING, so r2dbc-mariadb makes up a row with the key. It fails if it is asked for segments then. */
+    /** MySQL has no RETURNING, so r2dbc-mariadb makes up a row with the key, and then cannot emit segments. */
     private boolean hasSyntheticKey() {
         return request.returnsKeys()
                 && driver == Driver.MARIADB
@@ -280,7 +267,7 @@ final class WatchedRequest {
                         .then());
     }
 
-    /** The server has rolled back with a lost connection, so the results before that error show nothing that is stored. */
+    /** The server rolls back when a connection is lost, so the results before that error may not be stored. */
     private void end(boolean isUsable) {
         Throwable own = ownFailure();
         if (!isUsable && own != null) {

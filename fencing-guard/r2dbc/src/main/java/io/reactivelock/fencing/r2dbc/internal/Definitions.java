@@ -1,0 +1,38 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.TransactionDefinition;
+import io.reactivelock.fencing.internal.Beginning;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the definition with which an application begins a transaction. Null stands for a begin without one. */
+final class Definitions {
+
+    private Definitions() {}
+
+    static boolean asksReadOnly(@Nullable TransactionDefinition definition) {
+        return definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
+    }
+
+    /**
+     * Describes a begin for the protocol.
+     *
+     * @param isReadOnly the mode of the transaction, which a second begin does not change
+     */
+    static Beginning beginning(@Nullable TransactionDefinition definition, boolean isReadOnly) {
+        boolean setsIsolation =
+                definition != null && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) != null;
+        return new Beginning(
+                !asksReadOnly(definition) && !setsIsolation && isPlain(definition), isReadOnly, setsIsolation);
+    }
+
+    /** A driver's own type of definition can have further attributes. */
+    private static boolean isPlain(@Nullable TransactionDefinition definition) {
+        return definition == null
+                || (definition.getClass().getName().startsWith("org.springframework.")
+                        && Objects.requireNonNullElse(
+                                        definition.getAttribute(TransactionDefinition.LOCK_WAIT_TIMEOUT), Duration.ZERO)
+                                .isZero());
+    }
+}
