@@ -350,6 +350,25 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
         assertThat(bare.isAutoCommit()).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void commitsNoEarlierWriteAtASecondBegin(boolean isManual) {
+        Connection bare = ((R2dbcSubject.R2dbcSession) connect(subject)).connection();
+        await(Mono.from(isManual ? bare.setAutoCommit(false) : bare.beginTransaction()));
+        await(counts(bare, ADD).then());
+
+        await(subject.guard()
+                .withLock(
+                        locks,
+                        request,
+                        lease -> Mono.usingWhen(
+                                checked.create(Mono.just(bare)),
+                                connection -> Mono.from(connection.beginTransaction()),
+                                Connection::close)));
+
+        assertThat(number("SELECT n FROM #")).isZero();
+    }
+
     /** Runs a program without a lease and under one, and returns what both have emitted. */
     final List<Object> sameAsBare(Program program) {
         reset();

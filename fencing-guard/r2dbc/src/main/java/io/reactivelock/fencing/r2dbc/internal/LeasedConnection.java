@@ -139,10 +139,15 @@ final class LeasedConnection {
     }
 
     private Flux<Object> send(UserRequest request, TurnQueue queue) {
-        return send(request, queue, () -> {
-            Boolean autoCommit = request.statement().autoCommit();
-            return autoCommit == null || changesNothing(autoCommit) ? Mono.empty() : switchAutoCommit(autoCommit);
-        });
+        return send(
+                request,
+                queue,
+                () -> OptionalSteps.then(usable(), () -> {
+                    Boolean autoCommit = request.statement().autoCommit();
+                    return autoCommit == null || changesNothing(autoCommit)
+                            ? Mono.empty()
+                            : switchAutoCommit(autoCommit);
+                }));
     }
 
     /** Each driver begins a transaction for a savepoint. r2dbc-mariadb decides that when it builds the request. */
@@ -151,7 +156,7 @@ final class LeasedConnection {
         return send(
                 new UserRequest(real, request, UserStatement.JOINING),
                 turns,
-                () -> state.hasBegun() && isInTransaction() ? Mono.empty() : beginNow(null));
+                () -> state.hasBegun() && isInTransaction() ? usable() : beginNow(null));
     }
 
     /** A driver keeps the level of the open transaction apart from that of its session. */
@@ -159,7 +164,7 @@ final class LeasedConnection {
         return send(
                 new UserRequest(real, request, UserStatement.NONE.then(StatementKind.MODE)),
                 turns,
-                () -> Mono.fromRunnable(() -> {
+                () -> usable().doOnSuccess(ready -> {
                     if (isInTransaction()) {
                         current.endThroughDriver();
                     }
@@ -167,15 +172,14 @@ final class LeasedConnection {
     }
 
     /** A part in the turn of its series is older than any rollback or close that waits for that turn. */
-    private Flux<Object> send(UserRequest request, TurnQueue queue, Supplier<Mono<Void>> first) {
+    private Flux<Object> send(UserRequest request, TurnQueue queue, Supplier<Mono<Void>> prepare) {
         Mono<Flux<Object>> routed = Mono.create(sink -> {
             boolean isBehindRollback = queue == turns && rollbacks.get() > 0;
             new RequestInTurn(sink).start(queue, turn -> {
                 if (isBehindRollback && request.statement().mayWrite() && !state.hasBegun()) {
                     throw gate().late();
                 }
-                Mono<Void> ready = OptionalSteps.then(usable(), first);
-                return OptionalSteps.then(ready, () -> route(harmless(request), turn));
+                return OptionalSteps.then(prepare.get(), () -> route(harmless(request), turn));
             });
         });
         return (queue == turns ? unlessClosed(routed) : routed).flatMapMany(Function.identity());
@@ -202,8 +206,12 @@ final class LeasedConnection {
     }
 
     /** A request can lose a race with the close after {@link #unlessClosed}, and then has its turn behind it. */
+    private boolean isGone() {
+        return isClosed && gate().isRevoked();
+    }
+
     private Mono<Void> usable() {
-        if (isClosed && gate().isRevoked() && !isBroken()) {
+        if (isGone() && !isBroken()) {
             return Mono.error(gate().late());
         }
         return isBroken()
@@ -253,7 +261,14 @@ final class LeasedConnection {
     private GuardSteps steps(UserStatement statement) {
         boolean isAlone = !isInTransaction();
         ApplicationTransaction<Connection> transaction = isAlone ? chain.on(real, notes) : current;
-        return new GuardSteps(transaction, statement, isAlone, state, notes, Mono.defer(this::failIfLost), staysOpen -> follow(transaction, staysOpen));
+        return new GuardSteps(
+                transaction,
+                statement,
+                isAlone,
+                state,
+                notes,
+                Mono.defer(this::failIfLost),
+                staysOpen -> follow(transaction, staysOpen));
     }
 
     private Mono<Void> failIfLost() {
@@ -285,15 +300,24 @@ final class LeasedConnection {
     }
 
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
-        return unlessClosed(turns.run(() -> OptionalSteps.then(usable(), () -> beginNow(definition))));
+        return unlessClosed(turns.run(() -> beginNow(definition)));
     }
 
     private Mono<Void> beginNow(@Nullable TransactionDefinition definition) {
-        state.onBegin(isInTransaction(), Definitions.asksReadOnly(definition));
-        // r2dbc-mariadb decides here whether it sends a BEGIN, and would count the guard's requests if it decided later
+        if (isBroken() || isGone()) {
+            return usable();
+        }
+        // r2dbc-mariadb decides here whether it sends a BEGIN, and would later count the guard's requests.
+        // That BEGIN would commit the writes with which the connection has arrived.
         Mono<Void> ofDriver =
                 Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
-        return current.begin(ofDriver, Definitions.beginning(definition, state.isReadOnly()));
+        return OptionalSteps.then(usable(), () -> {
+            if (state.begun() == Begun.BEFORE_LOAN) {
+                return Mono.empty();
+            }
+            state.onBegin(isInTransaction(), Definitions.asksReadOnly(definition));
+            return current.begin(ofDriver, Definitions.beginning(definition, state.isReadOnly()));
+        });
     }
 
     /** A commit that must wait for earlier requests does not begin if a lease is lost during that wait. */

@@ -111,7 +111,11 @@ final class WatchedRequest {
     private record Count(long value) implements Result.UpdateCount {}
 
     private WatchedRequest(
-            R2dbcSession session, Supplier<GuardSteps> steps, UserRequest request, FluxSink<Object> subscriber, Runnable passTurn) {
+            R2dbcSession session,
+            Supplier<GuardSteps> steps,
+            UserRequest request,
+            FluxSink<Object> subscriber,
+            Runnable passTurn) {
         this.session = session;
         this.driver = Driver.of(session);
         this.steps = steps;
@@ -126,7 +130,11 @@ final class WatchedRequest {
      * @param isAlone whether the connection is in auto-commit
      */
     static Flux<Object> run(
-            R2dbcSession session, RequestInTurn turn, Supplier<GuardSteps> steps, UserRequest request, boolean isAlone) {
+            R2dbcSession session,
+            RequestInTurn turn,
+            Supplier<GuardSteps> steps,
+            UserRequest request,
+            boolean isAlone) {
         Supplier<UserRequest> again = isAlone && !request.statement().mayChangeTransaction() ? request.again() : null;
         return Flux.create(sink -> new WatchedRequest(session, steps, request, sink, turn.keep())
                         .start(request.publisher(), again))
@@ -134,7 +142,10 @@ final class WatchedRequest {
     }
 
     private void start(Publisher<?> ofDriver, @Nullable Supplier<UserRequest> again) {
-        steps.get().around(gate -> subscriber.isCancelled() ? Mono.empty() : readAll(ofDriver, gate), subscriber::isCancelled)
+        steps.get()
+                .around(
+                        gate -> subscriber.isCancelled() ? Mono.empty() : readAll(ofDriver, gate),
+                        subscriber::isCancelled)
                 .onErrorStop() // G11
                 .subscribe(
                         isUsable -> {
