@@ -5,10 +5,8 @@ import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.core.BaseConnection;
-import org.postgresql.core.QueryExecutor;
 import org.postgresql.core.TransactionState;
 import org.postgresql.jdbc.AutoSave;
 import org.postgresql.util.PSQLWarning;
@@ -37,43 +35,25 @@ final class PgDriver {
      * on. The server also refuses to set an isolation level after a savepoint. The switch sends nothing.
      */
     <T> T withoutAutosave(Call<T> call) throws SQLException {
+        return with(AutoSave.NEVER, call);
+    }
+
+    /**
+     * Runs a statement that the application has sent in auto-commit. There the driver prepares it again when the server
+     * has dropped its plan, as after a migration. Inside the guard's transaction, it needs its own savepoint for that,
+     * which it sends in the same round trip, and only before a statement that returns rows.
+     */
+    <T extends @Nullable Object> T withSecondPlan(Call<T> call) throws SQLException {
+        return connection.getAutosave() == AutoSave.NEVER ? with(AutoSave.CONSERVATIVE, call) : call.run();
+    }
+
+    private <T extends @Nullable Object> T with(AutoSave mode, Call<T> call) throws SQLException {
         AutoSave ofApplication = connection.getAutosave();
-        connection.setAutosave(AutoSave.NEVER);
+        connection.setAutosave(mode);
         try {
             return call.run();
         } finally {
             connection.setAutosave(ofApplication);
-        }
-    }
-
-    /** The guard's steps around a call of the driver. */
-    interface Around<T extends @Nullable Object> {
-        T run(Call<?> call) throws SQLException;
-    }
-
-    /**
-     * Repeats a statement in auto-commit once, if only the guard's transaction has kept the driver from doing so. The
-     * driver prepares a statement again when the server has dropped its plan, as after a migration, but not inside a
-     * failed transaction. The first run has been rolled back with that transaction.
-     */
-    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
-    <T extends @Nullable Object> T healing(Call<?> call, Around<T> steps) throws SQLException {
-        QueryExecutor driver = connection.getQueryExecutor();
-        AtomicReference<@Nullable SQLException> unhealed = new AtomicReference<>();
-        try {
-            return steps.run(() -> {
-                try {
-                    return call.run();
-                } catch (SQLException e) {
-                    unhealed.set(driver.willHealOnRetry(e) ? null : e);
-                    throw e;
-                }
-            });
-        } catch (SQLException e) {
-            if (e != unhealed.get() || connection.isClosed() || isInTransaction() || !driver.willHealOnRetry(e)) {
-                throw e;
-            }
-            return steps.run(call);
         }
     }
 

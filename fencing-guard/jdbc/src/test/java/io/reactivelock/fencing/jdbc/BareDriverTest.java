@@ -91,23 +91,26 @@ class BareDriverTest {
             other.execute("CREATE SCHEMA " + schema);
         }
 
+        /** HikariCP would evict a connection through which the server's refusal of the old plan has passed. */
         @Test
         void preparesAnInsertAgainAfterAMigration() throws SQLException {
-            assertThat(shared(bare, connection -> {
-                        other.execute("DROP TABLE IF EXISTS sale; CREATE TABLE sale (id int)");
-                        for (int id = 0; id < 10; id++) {
-                            if (id == 8) { // the driver has prepared the statement on the server by now
-                                other.execute("ALTER TABLE sale ADD note text");
+            try (HikariDataSource pool = Driver.pool(bare, 1, true)) {
+                assertThat(shared(pool, connection -> {
+                            other.execute("DROP TABLE IF EXISTS sale; CREATE TABLE sale (id int)");
+                            for (int id = 0; id < 10; id++) {
+                                if (id == 8) { // the driver has prepared the statement on the server by now
+                                    other.execute("ALTER TABLE sale ADD note text");
+                                }
+                                try (PreparedStatement insert = connection.prepareStatement(
+                                        "INSERT INTO sale (id) VALUES (?)", Statement.RETURN_GENERATED_KEYS)) {
+                                    insert.setInt(1, id);
+                                    insert.executeUpdate();
+                                }
                             }
-                            try (PreparedStatement insert = connection.prepareStatement(
-                                    "INSERT INTO sale (id) VALUES (?)", Statement.RETURN_GENERATED_KEYS)) {
-                                insert.setInt(1, id);
-                                insert.executeUpdate();
-                            }
-                        }
-                        return other.queryForObject("SELECT count(*) FROM sale", Long.class);
-                    }))
-                    .isEqualTo(10L);
+                            return other.queryForObject("SELECT count(*) FROM sale", Long.class);
+                        }))
+                        .isEqualTo(10L);
+            }
         }
 
         @Test
