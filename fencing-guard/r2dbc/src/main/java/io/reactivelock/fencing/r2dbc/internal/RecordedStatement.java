@@ -42,6 +42,7 @@ final class RecordedStatement {
     private boolean wasExecuted;
 
     /** A list that starts at the latest call. Most statements never need it, so it must cost little. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared, and the array is the proxy's own
     private record Call(
             Method method,
             @Nullable Object[] arguments,

@@ -167,8 +167,11 @@ final class ReplayedResult extends Handle {
 
     private Flux<Held> segments() {
         return result.segments().doOnSubscribe(subscribed -> {
-            stopWatching.run();
-            Reference.reachabilityFence(first);
+            try {
+                stopWatching.run();
+            } finally {
+                Reference.reachabilityFence(first);
+            }
         });
     }
 }
