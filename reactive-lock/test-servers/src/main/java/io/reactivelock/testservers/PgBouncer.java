@@ -20,7 +20,7 @@ public final class PgBouncer implements AutoCloseable {
     private final Path log;
     private final ServerProcess process;
 
-    private PgBouncer(int port, PostgresServer server, String login, String mode, int sessions) throws IOException {
+    private PgBouncer(int port, PostgresServer server, String login, String mode, int poolSize) throws IOException {
         this.port = port;
         Path directory = Files.createTempDirectory("reactive-lock-pgbouncer-");
         log = directory.resolve("log");
@@ -36,7 +36,7 @@ public final class PgBouncer implements AutoCloseable {
                 default_pool_size = %7$d
                 ignore_startup_parameters = extra_float_digits, search_path
                 """.formatted(
-                        server.database(), server.host(), server.port(), login, port, mode, sessions));
+                        server.database(), server.host(), server.port(), login, port, mode, poolSize));
         // PgBouncer refuses to run as root, so another user must be able to read the file
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         String command = EXECUTABLE.command();
@@ -75,17 +75,17 @@ public final class PgBouncer implements AutoCloseable {
      * @param server an embedded server, which asks for no password
      * @param role the role of its sessions, whose own settings apply
      * @param mode {@code session}, {@code transaction} or {@code statement}
-     * @param sessions the most sessions that it opens on the server
+     * @param poolSize the most sessions that it opens on the server
      * @return the pooler; it stops when it is closed or the JVM exits
      * @throws IllegalStateException if PgBouncer is missing
      */
-    public static PgBouncer startForRole(PostgresServer server, String role, String mode, int sessions) {
-        return launch(server, "user=" + role, mode, sessions);
+    public static PgBouncer startForRole(PostgresServer server, String role, String mode, int poolSize) {
+        return launch(server, "user=" + role, mode, poolSize);
     }
 
-    private static PgBouncer launch(PostgresServer server, String login, String mode, int sessions) {
+    private static PgBouncer launch(PostgresServer server, String login, String mode, int poolSize) {
         return Ports.tryUntilFree(port -> {
-            PgBouncer started = new PgBouncer(port, server, login, mode, sessions);
+            PgBouncer started = new PgBouncer(port, server, login, mode, poolSize);
             started.process.awaitPort();
             return started;
         });
