@@ -41,6 +41,7 @@ public abstract class MySqlServersContract extends GuardContract<MySqlGuardDatab
                 assertFails(call, Kind.TRANSIENT, "read-only");
                 assertThat(sessionOf(moved)).isNotEqualTo(session);
             }
+            assertFails(single(there.owner()).advance(resource, second), Kind.TRANSIENT, "read-only");
             assertFails(moved.check(begin(moved, READ_COMMITTED), resource, first), Kind.PERMANENT, "read-only");
 
             there.root().execute("SET GLOBAL read_only = OFF");
