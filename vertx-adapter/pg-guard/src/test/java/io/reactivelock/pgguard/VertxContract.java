@@ -114,7 +114,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
                                 first,
                                 connection -> recordContext(
                                         connection.query("SELECT missing").execute()))),
-                        recordContext(VertxOnce.create(only, resource)
+                        recordContext(VertxOnce.create(only, resource, future.options())
                                 .run("id", connection -> recordContext(Future.succeededFuture("work")))),
                         recordContext(future.withLock(
                                 locks,
@@ -183,7 +183,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
         assertThatThrownBy(() ->
                         future.write(resource, first, VertxContract::returnNull).await())
                 .hasMessage("the work returned no future");
-        assertThatThrownBy(() -> VertxOnce.create(only, resource)
+        assertThatThrownBy(() -> VertxOnce.create(only, resource, future.options())
                         .run("id", VertxContract::returnNull)
                         .await())
                 .hasMessage("the work returned no future");
@@ -197,7 +197,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
     void rollsBackFailedWorkWithoutAnId() { // T6
         RuntimeException declined = new IllegalStateException("declined");
 
-        assertThatThrownBy(() -> VertxOnce.create(only, resource)
+        assertThatThrownBy(() -> VertxOnce.create(only, resource, future.options())
                         .runWithoutId(tx -> write(tx).compose(done -> Future.failedFuture(declined)))
                         .await())
                 .isSameAs(declined);

@@ -4,6 +4,7 @@ import static io.reactivelock.fencing.r2dbc.Database.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
@@ -127,8 +128,10 @@ public abstract class AdvanceContract<D extends GuardDatabase> extends GuardCont
         GuardSubject brief = guard.with(PATIENT.idleInTransactionTimeout(Duration.ofMillis(100)));
         await(guard.advance(resource, first));
         GuardSession paused = begin(READ_COMMITTED);
-        // a slow machine can outlast the timeout before the insert
-        await(brief.check(paused, resource, first).then(insert(paused).onErrorComplete()));
+        // the timeout can pass before the last request of the check, or before the insert
+        await(brief.check(paused, resource, first)
+                .onErrorComplete(e -> e instanceof FencingGuardException ended && ended.kind() == Kind.TRANSIENT)
+                .then(insert(paused).onErrorComplete()));
 
         await(guard.advance(resource, token(34)));
 
