@@ -186,6 +186,7 @@ class PostgresDataSourceTest extends DataSourceContract {
 
     @Test
     @Tag("nightly")
+    @Tag("undelayed") // its silence limit is shorter than a delayed login
     @ExtendWith(PgBouncerExtension.class)
     void tellsASlowStatementFromADeadConnectionBehindAPooler() throws SQLException { // G13
         try (PgBouncer bouncer = PgBouncer.start(SERVER.server(), schema(), "transaction");

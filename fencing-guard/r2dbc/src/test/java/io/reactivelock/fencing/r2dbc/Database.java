@@ -28,6 +28,9 @@ import reactor.core.publisher.Mono;
 public final class Database implements GuardDatabase {
     public static final Duration PATIENCE = Duration.ofMinutes(2);
 
+    /** The script takes a lock that all schemas share. A long queue for it waits here, where no timeout runs. */
+    private static final Object SCRIPT = new Object();
+
     private static @Nullable Database shared;
 
     private final PostgresServer server;
@@ -48,9 +51,11 @@ public final class Database implements GuardDatabase {
 
     public static Database create(PostgresServer server) {
         Database database = empty(server);
-        R2dbcFencingGuard.create(database.direct(database.schema), GuardContract.PATIENT)
+        synchronized (SCRIPT) {
+R2dbcFencingGuard.create(database.direct(database.schema), GuardContract.PATIENT)
                 .createSchema()
                 .block(PATIENCE);
+}
         // seq grows under the row lock of balance, so the log has the order of the writes
         database.execute(
                 "CREATE TABLE balance (resource text PRIMARY KEY, seq bigint NOT NULL, amount bigint NOT NULL)");
