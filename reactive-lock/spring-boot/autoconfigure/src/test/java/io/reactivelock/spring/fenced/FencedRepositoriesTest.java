@@ -392,7 +392,12 @@ class FencedRepositoriesTest {
     @Test
     void aNewTransactionTimesOutOnTheFenceOfTheOuterOne() {
         String sku = shop.stocked(5);
-        Mono<Integer> independent = independent(sku);
+        // The guard keeps a session's own lock timeout, so only this transaction is impatient.
+        Mono<Integer> independent = shop.client
+                .sql("SET LOCAL lock_timeout = 100")
+                .then()
+                .then(shop.items.add(sku, 1))
+                .as(shop.transaction(TransactionDefinition.PROPAGATION_REQUIRES_NEW)::transactional);
 
         assertThatThrownBy(() -> shop.under(
                                 sku,

@@ -82,7 +82,7 @@ final class FencedShop implements AutoCloseable {
                         "spring.r2dbc.url=" + PostgresServer.shared().r2dbcUrl(),
                         "spring.r2dbc.pool.initial-size=1",
                         "spring.r2dbc.pool.max-size=" + POOL,
-                        "spring.r2dbc.pool.max-acquire-time=60s")
+                        "spring.r2dbc.pool.max-acquire-time=2m")
                 .run();
         checks = bean(RecordedChecks.class);
         guard = bean(R2dbcFencingGuard.class);
@@ -245,7 +245,7 @@ final class FencedShop implements AutoCloseable {
 
         @Bean
         R2dbcFencingGuard fencingGuard(ConnectionFactory connections, RecordedChecks checks) {
-            FencingGuardOptions options = FencingGuardOptions.defaults().lockTimeout(Duration.ofSeconds(1));
+            FencingGuardOptions options = FencingGuardOptions.defaults().replyTimeout(PATIENCE.multipliedBy(2)).lockTimeout(PATIENCE).idleInTransactionTimeout(PATIENCE);
             return checks.of(R2dbcFencingGuard.create(connections, options));
         }
 

@@ -4,6 +4,7 @@ import static io.reactivelock.spring.fenced.FencedShop.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.spring.UnfencedWriteException;
 import java.util.Set;
@@ -27,6 +28,7 @@ import reactor.core.publisher.Sinks;
 
 /** Every write transaction under a lease begins with a check. */
 @Tag("full")
+@ChangesJvm("the hook for each operator")
 class FencedTransactionsTest {
     private static FencedShop shop;
 

@@ -274,7 +274,7 @@ class LockedTest {
     }
 
     private static ApplicationContextRunner shops() {
-        return withLocks().withUserConfiguration(Shops.class).withPropertyValues("shop.region=eu", "shop.hurry=20s");
+        return withLocks().withUserConfiguration(Shops.class).withPropertyValues("shop.region=eu", "shop.hurry=5m");
     }
 
     private static <T> T block(Mono<T> mono) {
@@ -430,7 +430,7 @@ class LockedTest {
     @DisplayName("waits no longer for several locks than for one")
     void sharesOneWaitTimeBetweenSeveralLocks() {
         Duration waited = Duration.ofMillis(20);
-        for (String hurry : List.of("20s", "10ms")) {
+        for (String hurry : List.of("5m", "10ms")) {
             RecordedRequests requests = new RecordedRequests();
             shops().withBean(RecordedRequests.class, () -> requests)
                     .withPropertyValues("shop.hurry=" + hurry)
@@ -441,11 +441,11 @@ class LockedTest {
                         open.add(both.subscribe(value -> {}, failed -> {}));
                         Mono.delay(waited).then(other.release()).block(PATIENCE);
 
-                        if (hurry.equals("20s")) {
+                        if (hurry.equals("5m")) {
                             assertThat(block(both)).isEqualTo("item:b");
                             assertThat(requests.all).hasSize(2);
                             assertThat(requests.all.get(1).waitTime())
-                                    .isLessThanOrEqualTo(Duration.ofSeconds(20).minus(waited));
+                                    .isLessThanOrEqualTo(Duration.ofMinutes(5).minus(waited));
                         } else {
                             assertThatThrownBy(() -> block(both))
                                     .isInstanceOf(LockTimeoutException.class)

@@ -2,6 +2,7 @@ package io.reactivelock.spring.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -10,16 +11,15 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.MDC;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.reactor.autoconfigure.ReactorAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
+@ChangesJvm("the propagation of Reactor's Context")
 class LeaseMdcTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -31,10 +31,7 @@ class LeaseMdcTest {
             .withPropertyValues("spring.reactor.context-propagation=auto")
             .withBean(LockClient.class, () -> LockClient.create(InMemoryLockBackend.create()));
 
-    @AfterEach
-    void restore() {
-        Hooks.disableAutomaticContextPropagation();
-    }
+    
 
     @Test
     void showsTheInnermostLeaseAndRestoresTheOuterOne() {

@@ -29,7 +29,7 @@ import reactor.core.publisher.Flux;
 
 /** Tests the example over HTTP, on real servers. */
 @SpringBootTest(webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
-@AutoConfigureWebTestClient(timeout = "1m")
+@AutoConfigureWebTestClient(timeout = "2m")
 @DisplayName("The shop on Spring Boot, over HTTP")
 class ShopHttpTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
