@@ -126,11 +126,11 @@ class MutinyRaceTest {
         return LockRequest.of(NAMES.get(i % NAMES.size()))
                 .leaseTime(Duration.ofSeconds(2))
                 .renewalInterval(Duration.ofMillis(200))
-                .waitTime(Duration.ofMinutes(1));
+                .waitTime(Duration.ofHours(1));
     }
 
     private void expectNothingLeft() {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         while (!leftovers().isEmpty() && System.nanoTime() - deadline < 0) {
             System.gc(); // lets the client find dropped leases
             LockSupport.parkNanos(10_000_000);

@@ -49,7 +49,7 @@ class MutinyBlockingTest implements BlockingCanary {
         Stream.of(LockOperation.values())
                 .forEach(operation -> network.always(operation, LockFault.delayReply(Duration.ofMillis(1))));
         LockRequest request = LockRequest.of("lock")
-                .leaseTime(Duration.ofSeconds(20))
+                .leaseTime(Duration.ofMinutes(10))
                 .renewalInterval(Duration.ofMillis(30))
                 .waitTime(Duration.ofMinutes(2));
         MutinyLockClient client = MutinyLockClient.create(network);
@@ -66,8 +66,7 @@ class MutinyBlockingTest implements BlockingCanary {
                         request, lease -> Multi.createFrom().items(1, 2, 3))
                 .collect()
                 .with(Collectors.counting());
-        Uni<?> lost = client.acquire(request.withoutRenewal().leaseTime(Duration.ofMillis(50)))
-                .chain(MutinyLease::lost);
+        Uni<?> lost = client.acquire(request.maxHold(Duration.ofMillis(50))).chain(MutinyLease::lost);
         Uni<?> refused = client.acquire(request)
                 .chain(held -> client.acquire(request.waitTime(Duration.ofMillis(20)))
                         .onFailure()

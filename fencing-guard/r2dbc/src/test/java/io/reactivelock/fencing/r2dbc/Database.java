@@ -52,10 +52,10 @@ public final class Database implements GuardDatabase {
     public static Database create(PostgresServer server) {
         Database database = empty(server);
         synchronized (SCRIPT) {
-R2dbcFencingGuard.create(database.direct(database.schema), GuardContract.PATIENT)
-                .createSchema()
-                .block(PATIENCE);
-}
+            R2dbcFencingGuard.create(database.direct(database.schema), GuardContract.PATIENT)
+                    .createSchema()
+                    .block(PATIENCE);
+        }
         // seq grows under the row lock of balance, so the log has the order of the writes
         database.execute(
                 "CREATE TABLE balance (resource text PRIMARY KEY, seq bigint NOT NULL, amount bigint NOT NULL)");

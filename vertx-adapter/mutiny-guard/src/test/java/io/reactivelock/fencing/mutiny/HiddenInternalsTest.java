@@ -5,6 +5,7 @@ import static io.reactivelock.fencing.mutiny.Shop.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.mutiny.MutinyLockClient;
@@ -15,14 +16,13 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
 /** The lock client beside libraries whose internals have moved. This module has Hibernate Reactive for it. */
-@Isolated("replaces the loggers")
+@ChangesJvm("the loggers")
 class HiddenInternalsTest {
     private static final String CONTEXTS = "io\\.vertx\\.core\\..*\\.ContextInternal";
 
@@ -37,7 +37,7 @@ class HiddenInternalsTest {
 
     @AfterEach
     void close() {
-        Loggers.resetLoggerFactory();
+
         client.close().block(PATIENCE);
         await(Uni.createFrom().completionStage(vertx.close().toCompletionStage()));
     }

@@ -245,7 +245,10 @@ final class FencedShop implements AutoCloseable {
 
         @Bean
         R2dbcFencingGuard fencingGuard(ConnectionFactory connections, RecordedChecks checks) {
-            FencingGuardOptions options = FencingGuardOptions.defaults().replyTimeout(PATIENCE.multipliedBy(2)).lockTimeout(PATIENCE).idleInTransactionTimeout(PATIENCE);
+            FencingGuardOptions options = FencingGuardOptions.defaults()
+                    .replyTimeout(PATIENCE.multipliedBy(2))
+                    .lockTimeout(PATIENCE)
+                    .idleInTransactionTimeout(PATIENCE);
             return checks.of(R2dbcFencingGuard.create(connections, options));
         }
 

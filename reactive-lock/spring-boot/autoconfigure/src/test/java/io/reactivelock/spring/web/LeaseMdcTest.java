@@ -31,8 +31,6 @@ class LeaseMdcTest {
             .withPropertyValues("spring.reactor.context-propagation=auto")
             .withBean(LockClient.class, () -> LockClient.create(InMemoryLockBackend.create()));
 
-    
-
     @Test
     void showsTheInnermostLeaseAndRestoresTheOuterOne() {
         runner.run(context -> {
