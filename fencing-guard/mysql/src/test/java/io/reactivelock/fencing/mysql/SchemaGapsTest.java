@@ -154,6 +154,25 @@ class SchemaGapsTest {
         assertThat(log.getErrContent()).containsOnlyOnce("because the driver may change its session");
     }
 
+    @Test
+    void warnsAboutEachCallWhoseWritesMayDifferFromAutoCommit() { // W3
+        guard.createSchema().block(PATIENCE);
+        database.execute(
+                "CREATE PROCEDURE undone() BEGIN " + SALE + "; ROLLBACK; END",
+                "CREATE PROCEDURE own() BEGIN START TRANSACTION; " + SALE + "; ROLLBACK; END",
+                "CREATE PROCEDURE goes_on() BEGIN START TRANSACTION; COMMIT; " + SALE + "; END");
+        FencedShop several = FencedShop.of(database.r2dbcMariadbUrl().replace("mariadb:", "mariadb:sequential:"));
+        List<String> program = List.of(
+                "CALL own()", "CALL undone()", "CALL undone()", "CALL goes_on()", "BEGIN", "CALL goes_on()", "COMMIT");
+
+        several.underLock(locks, ITEM, connection -> program.forEach(sql -> FencedShop.run(connection, sql)));
+
+        assertThat(log.getErrContent().lines().filter(line -> line.contains("can store other rows")))
+                .hasSize(3);
+        assertThat(log.getErrContent()).containsOnlyOnce("has ended the transaction that your code began");
+        assertThat(database.execute("SELECT sold FROM stock")).containsExactly("2");
+    }
+
     private static List<String> bodies(MySqlDatabase of) {
         return of
                 .execute("SELECT ROUTINE_DEFINITION FROM information_schema.ROUTINES"

@@ -10,16 +10,20 @@ import reactor.core.publisher.Mono;
  * transaction itself, but the growth of these counts during a call does.
  *
  * @param begins the statements BEGIN and START TRANSACTION
- * @param ends the statements COMMIT and ROLLBACK
+ * @param commits the statements COMMIT
+ * @param rollbacks the statements ROLLBACK
  */
-record MySqlBoundaries(long begins, long ends) {
+record MySqlBoundaries(long begins, long commits, long rollbacks) {
+    /** The statements with which {@code fencing_guard_after_statement} compares the fences and leaves. */
+    static final MySqlBoundaries OF_LEAVING = new MySqlBoundaries(1, 0, 1);
+
     private static final String ASK =
             "SHOW SESSION STATUS WHERE Variable_name IN ('Com_begin', 'Com_commit', 'Com_rollback')";
 
     static Mono<MySqlBoundaries> of(Link<?> link) {
         return link.send(ASK)
                 .map(reply -> new MySqlBoundaries(
-                        count(reply, "Com_begin"), count(reply, "Com_commit") + count(reply, "Com_rollback")));
+                        count(reply, "Com_begin"), count(reply, "Com_commit"), count(reply, "Com_rollback")));
     }
 
     private static long count(Reply reply, String name) {
@@ -31,6 +35,10 @@ record MySqlBoundaries(long begins, long ends) {
     }
 
     MySqlBoundaries since(MySqlBoundaries earlier) {
-        return new MySqlBoundaries(begins - earlier.begins, ends - earlier.ends);
+        return new MySqlBoundaries(begins - earlier.begins, commits - earlier.commits, rollbacks - earlier.rollbacks);
+    }
+
+    long ends() {
+        return commits + rollbacks;
     }
 }

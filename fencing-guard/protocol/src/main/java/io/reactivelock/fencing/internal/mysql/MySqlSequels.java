@@ -34,7 +34,7 @@ final class MySqlSequels {
     private final String what;
 
     /** The counts before the last statement that the server may be asked about. */
-    private volatile MySqlBoundaries before = new MySqlBoundaries(0, 0);
+    private volatile MySqlBoundaries before = new MySqlBoundaries(0, 0, 0);
 
     MySqlSequels(Link<?> link, MySqlEntryCalls calls, MySqlWarnings warnings, String what) {
         this.link = link;
@@ -115,9 +115,18 @@ final class MySqlSequels {
         if (isHidden && hasFailed && statement.mayWrite() && statement.has(StatementKind.SERIES)) {
             return Mono.error(untrueCounts());
         }
-        return left == Left.NONE
-                ? Mono.just(Sequel.LEAVE)
-                : MySqlBoundaries.of(link).map(now -> ofOther(now.since(before), statement, hasFailed, isHidden));
+        boolean isHiddenCall = isHidden && statement.weight() == StatementKind.PROCEDURE;
+        if (left == Left.NONE && !isHiddenCall) {
+            return Mono.just(Sequel.LEAVE);
+        }
+        return MySqlBoundaries.of(link).map(now -> {
+            MySqlBoundaries all = now.since(before);
+            MySqlBoundaries sent = left == Left.NONE ? all.since(MySqlBoundaries.OF_LEAVING) : all;
+            if (isHiddenCall && sent.rollbacks() > sent.begins()) {
+                warnings.mayDiffer(what); // a ROLLBACK that does nothing in auto-commit has undone writes here
+            }
+            return left == Left.NONE ? Sequel.LEAVE : ofOther(sent, statement, hasFailed, isHidden);
+        });
     }
 
     private Sequel ofOther(MySqlBoundaries sent, UserStatement statement, boolean hasFailed, boolean isHidden) {
@@ -132,10 +141,10 @@ final class MySqlSequels {
             return Sequel.STAY;
         }
         if (isHidden) {
-            // The warning came before the statement, with the reason for the hidden transaction.
+            warnings.mayDiffer(what);
             return hasFailed ? Sequel.LEAVE : Sequel.COMMIT;
         }
-        warnings.keptOpen();
+        warnings.keptOpen(what);
         return Sequel.STAY;
     }
 

@@ -4,28 +4,38 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import reactor.util.Loggers;
 
-/** The warnings about statements that cannot behave as on the bare driver. A guard logs each once. Thread-safe. */
+/**
+ * The warnings about statements that cannot behave as on the bare driver. A guard names each reason once, and each call
+ * whose writes may have suffered. Thread-safe.
+ */
 final class MySqlWarnings {
-    private final Set<String> logged = ConcurrentHashMap.newKeySet();
+    private final Set<String> reasons = ConcurrentHashMap.newKeySet();
 
-    /** Warns that a statement in auto-commit runs inside a transaction of the guard. */
+    /** Warns that statements in auto-commit run inside a transaction of the guard. */
     void hidden(String reason) {
-        once("Procedures and scripts under a lock run inside a transaction of the guard, because " + reason
-                + ". A ROLLBACK or a failure in them can undo writes that auto-commit would have kept, and the guard"
-                + " commits what they leave open unless it sees their BEGIN. Let each of them begin and end its own"
-                + " transaction");
+        if (reasons.add(reason)) {
+            warn("Procedures and scripts under a lock run inside a transaction of the guard, because " + reason
+                    + ". A ROLLBACK or a failure in them can undo writes that auto-commit would have kept, and the"
+                    + " guard commits what they leave open unless it sees their BEGIN. Let each of them begin and end"
+                    + " its own transaction");
+        }
+    }
+
+    /** Warns that such a statement has rolled back, or has left statements of which the guard knows too little. */
+    void mayDiffer(String what) {
+        warn(what + ": a procedure or script has ended the guard's transaction in a way that can store other rows than"
+                + " auto-commit. It has rolled back without a BEGIN, or has gone on after its COMMIT. Check its writes,"
+                + " and let it begin with START TRANSACTION and end with its COMMIT");
     }
 
     /** Warns that the guard has kept a transaction open which the bare session may not have. */
-    void keptOpen() {
-        once("A procedure or script under a lock has ended the transaction that your code began, and has then gone on."
-                + " The guard cannot tell whether it has left a transaction of its own, so the later statements wait"
-                + " for your commit. Commit after such a call, or let it end with its COMMIT");
+    void keptOpen(String what) {
+        warn(what + ": a procedure or script has ended the transaction that your code began, and has then gone on. The"
+                + " guard cannot tell whether it has left a transaction of its own, so the later statements wait for"
+                + " your commit. Commit after such a call, or let it end with its COMMIT");
     }
 
-    private void once(String message) {
-        if (logged.add(message)) {
-            Loggers.getLogger(MySqlWarnings.class).warn(message);
-        }
+    private static void warn(String message) {
+        Loggers.getLogger(MySqlWarnings.class).warn(message);
     }
 }
