@@ -10,15 +10,64 @@ enum Accepted {
             Effect.UNCHECKED,
             "An unwrapped object of the driver writes unchecked in auto-commit. Only an enforced table stops it.",
             "The guard sees neither the call nor its commit."),
+    RELEASED_ENTRY(
+            Effect.UNCHECKED,
+            "A procedure that releases all advisory or named locks of its session can write after the next holder's"
+                    + " advance. Its caller then gets an unknown outcome. Only an enforced table stops it.",
+            "The next holder finds a running procedure by those locks."),
     STATEMENT_BEHIND_AN_END(
             Effect.REFUSED,
-            "On PostgreSQL, a text with a statement after a `COMMIT` or `ROLLBACK` is refused inside a transaction, and"
-                    + " on any connection through a pooler.",
+            "On PostgreSQL, a text with a statement after a `COMMIT` or `ROLLBACK` is refused inside a transaction,"
+                    + " and on any connection through a pooler.",
             "That statement would commit in a transaction of its own, which no check can reach."),
-    LOCK_TABLES(
+    REVIVING_TEXT(
+            Effect.OTHER_ERROR,
+            "On PostgreSQL, a text with `ROLLBACK TO SAVEPOINT`, a write and `COMMIT` fails with `25P02` in a failed"
+                    + " transaction that has not entered its resources. Only a rollback of the whole transaction may follow.",
+            "The guard cannot check a failed transaction, and the text would revive and commit it."),
+    UNCHECKABLE(
             Effect.REFUSED,
-            "On MySQL and MariaDB, `LOCK TABLES` is refused before it is sent.",
-            "A session with locked tables cannot read the fence."),
+            "On MySQL and MariaDB, `LOCK TABLES`, a `FLUSH` that locks, `XA START`, and a `SET` that computes the mode,"
+                    + " such as `SET autocommit = @saved`, are refused before they are sent.",
+            "A session with locked tables cannot read the fence. The other two can commit without a check."),
+    ROLLBACK_BEHIND_A_WRITE(
+            Effect.REFUSED,
+            "On MySQL and MariaDB, a text that writes in auto-commit and then sends `ROLLBACK` is refused.",
+            "The rollback would also undo the write, which waits for its check."),
+    PREPARED_SWITCH(
+            Effect.REFUSED,
+            "On MySQL and MariaDB, JDBC refuses a prepared `SET autocommit = 1` after a `BEGIN` in auto-commit.",
+            "The guard has turned auto-commit off there, so the statement would commit."),
+    WRITE_BEHIND_A_ROLLBACK(
+            Effect.REFUSED,
+            "On R2DBC, a write that is subscribed while a rollback is under way is refused, unless a new transaction"
+                    + " begins before it.",
+            "That write belongs to cancelled work, and would commit by itself."),
+    EARLIER_TRANSACTION(
+            Effect.REFUSED,
+            "On JDBC, a statement is refused in a transaction that began before the lock. That transaction can still"
+                    + " roll back, and its commit is checked.",
+            "The transaction may have read data from before the lock, and the advance needs a commit of its own."),
+    WHOLE_BATCH(
+            Effect.FAILS_WHOLE,
+            "On MySQL and MariaDB, a batch of plain writes keeps its row locks up to its end, also in"
+                    + " auto-commit. On R2DBC, this applies only to statements that travel in one text. If"
+                    + " that causes a deadlock, the call fails, stores no row and reports no count.",
+            "The statements share one transaction, so that one check covers them all."),
+    HIDDEN_PROCEDURE(
+            Effect.WARNED,
+            "On MySQL and MariaDB, a procedure or script in auto-commit runs inside a transaction of the guard in a"
+                    + " cluster, behind a proxy, with a driver that can change its session, with the triggers of an"
+                    + " older release, and directly after a `SET TRANSACTION`. The guard warns of that. A rollback or"
+                    + " failure in it can then undo writes that auto-commit would keep, its `SET TRANSACTION` fails,"
+                    + " and a failed batch reports an unknown outcome in place of counts.",
+            "A named lock cannot keep the next holder out there, so the check needs a transaction."),
+    KEPT_OPEN(
+            Effect.WARNED,
+            "On MySQL and MariaDB, a procedure or script can end a transaction that you have begun in auto-commit. If"
+                    + " it also begins and ends one of its own, its statements after that wait for your commit, and"
+                    + " the guard warns of that.",
+            "The guard cannot tell them from a transaction that the procedure has left open."),
     COMMITTING_PROCEDURE(
             Effect.REFUSED,
             "A procedure that commits is refused where its session cannot enter the resource, as behind a pooler.",
@@ -27,6 +76,17 @@ enum Accepted {
             Effect.ROLLED_BACK,
             "`close()` rolls back a transaction that the pool would keep or commit, and may restore auto-commit.",
             "The pool or the next borrower would commit it without a check."),
+    EAGER_RESULTS(
+            Effect.OTHER_ANSWER,
+            "On R2DBC, a write in auto-commit runs even if you never read its result, where r2dbc-postgresql would"
+                    + " not send a bound one. The results of one text appear together, so a cancel at the first"
+                    + " result stops none of its statements.",
+            "The guard reads the results before its commit, and emits them after it."),
+    READ_ONLY_ON_THE_PRIMARY(
+            Effect.OTHER_MODE,
+            "On JDBC, `setReadOnly(true)` has no effect under a lease if the driver would move to a replica for it, or"
+                    + " if the guard cannot tell. Such a transaction accepts writes.",
+            "A replica may lack the previous holder's last write."),
     DIAGNOSTICS(
             Effect.OTHER_ANSWER,
             "On MySQL and MariaDB, `SHOW WARNINGS` is empty after a write in auto-commit. `ROW_COUNT()` and"
@@ -42,8 +102,15 @@ enum Accepted {
             "DDL or a deadlock would otherwise return the session to auto-commit, where nothing is checked."),
     AUTO_COMMIT_AS_TEXT(
             Effect.OTHER_MODE,
-            "On MySQL and MariaDB, `SET autocommit` also changes the driver's own mode, and turning it on always commits.",
+            "On MySQL and MariaDB, `SET autocommit` also changes the driver's own mode. If a procedure turns"
+                    + " auto-commit off and leaves no transaction open, the session returns to auto-commit.",
             "The guard must know whether the next statement commits by itself."),
+    EARLY_BEGIN(
+            Effect.OTHER_MODE,
+            "Without auto-commit, a statement begins the transaction even if it fails before it reaches a table. On"
+                    + " MySQL and MariaDB, so does the start of a procedure. The isolation level and the read-only mode"
+                    + " of that transaction are then fixed, and an attempt to change them fails.",
+            "The guard's check needs a transaction."),
     PENDING_MODE(
             Effect.OTHER_MODE,
             "An isolation level or read-only mode that you set for \"the next transaction\" can be used up"
@@ -51,8 +118,7 @@ enum Accepted {
                     + " also by a commit, or by a statement that touches no table. The setting ends with its"
                     + " transaction, also where the server or the driver would keep it after `setAutoCommit(true)`."
                     + " Set it directly before the first statement of the transaction that needs it.",
-            "The guard's check needs a transaction, which uses up an earlier setting, and rejects a later"
-                    + " one until it ends.");
+            "The guard's check needs a transaction, which uses up an earlier setting.");
 
     /** The way in which the contract lets a call differ. */
     enum Effect {
@@ -60,12 +126,21 @@ enum Accepted {
         UNCHECKED,
         /** The guard may refuse a valid holder's call. The other calls then behave as if it had not been made. */
         REFUSED,
+        /** A valid holder's call may fail with a deadlock and without a count, and then must have had no effect. */
+        FAILS_WHOLE,
+        /** A call that fails on the bare driver too may report its failed transaction. The other calls must agree. */
+        OTHER_ERROR,
         /** A valid holder's connection may lose its open transaction at the close, and return in auto-commit. */
         ROLLED_BACK,
         /** A valid holder's call may get another answer. The data and all other calls stay the same. */
         OTHER_ANSWER,
-        /** A call that meets a transaction may change what follows. The sequence must agree without that call. */
-        OTHER_MODE
+        /**
+         * A call that meets a transaction may change what later calls report. The sequence must agree without that
+         * call, and its data must not differ in silence.
+         */
+        OTHER_MODE,
+        /** Like {@link #OTHER_MODE}, but the guard has warned, so the data may differ too. */
+        WARNED
     }
 
     final Effect effect;
@@ -76,5 +151,14 @@ enum Accepted {
         this.effect = effect;
         this.difference = difference;
         this.reason = reason;
+    }
+
+    /** Tells whether the entry lets a call fail on a connection with a transaction, or on one in auto-commit. */
+    boolean appliesTo(boolean isInTransaction) {
+        return switch (this) {
+            case STATEMENT_BEHIND_AN_END, EARLIER_TRANSACTION, PREPARED_SWITCH -> isInTransaction;
+            case ROLLBACK_BEHIND_A_WRITE, WHOLE_BATCH -> !isInTransaction;
+            default -> true;
+        };
     }
 }

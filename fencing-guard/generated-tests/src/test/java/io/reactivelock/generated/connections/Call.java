@@ -1,5 +1,6 @@
 package io.reactivelock.generated.connections;
 
+import java.util.EnumSet;
 import java.util.Set;
 
 /**
@@ -23,13 +24,18 @@ record Call<S>(Topic topic, String name, Set<Trait> traits, Accepted accepted, A
         AUTOMATIC,
         /** The call is the usual start of a transaction. */
         BEGINS,
-        /** The call begins a transaction, a savepoint or a stream, and leaves the session's mode of auto-commit as it is. */
+        /** The call can begin a transaction, a savepoint or a stream, and keeps the session's mode of auto-commit. */
         OPENS,
         /** The call sets the access mode or the isolation level of the session. */
         SESSION_MODE,
         /** The call sends several statements, of which a later one depends on the mode that the first has met. */
         SEVERAL,
-
+        /** The call is a procedure or script that behaves differently inside a transaction of the guard. */
+        NEEDS_AUTO_COMMIT,
+        /** The call begins and ends a transaction, and then sends a further statement. */
+        GOES_ON,
+        /** The call waits at the gate of the {@link Rival}. */
+        PAUSES,
         /** The call is the usual end of a transaction. */
         COMMITS
     }
@@ -40,6 +46,19 @@ record Call<S>(Topic topic, String name, Set<Trait> traits, Accepted accepted, A
 
     Call<S> meeting(Accepted difference) {
         return new Call<>(topic, name, traits, difference, action);
+    }
+
+    /** Returns this call with a move of the rival. It locks a row that both connections share. */
+    Call<S> atGate(Topic other, String move, Action<S> withMove) {
+        return new Call<>(other, move + " " + name, traits, accepted, withMove)
+                .with(Trait.ALONE)
+                .with(Trait.PAUSES);
+    }
+
+    Call<S> with(Trait trait) {
+        Set<Trait> more = EnumSet.of(trait);
+        more.addAll(traits);
+        return new Call<>(topic, name, more, accepted, action);
     }
 
     boolean has(Trait trait) {

@@ -10,6 +10,13 @@ interface Client<S extends Side> extends AutoCloseable {
 
     interface Lender<S> {
         S borrow(int side) throws Exception;
+
+        /** Runs the rest of the program under the lease, also on the connections that it has borrowed before. */
+        void lock(Rest rest) throws Exception;
+    }
+
+    interface Rest {
+        void run() throws Exception;
     }
 
     interface Program<S> {
@@ -25,7 +32,7 @@ interface Client<S extends Side> extends AutoCloseable {
 
     void advance(Lease lease);
 
-    /** Runs a program on wrapped connections under a lease, or on bare ones if the lease is null. */
+    /** Runs a program on wrapped connections with a lease, or on bare ones if the lease is null. */
     void run(Lease lease, Program<S> program) throws Exception;
 
     /**

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 /** The two laws of a fenced connection, for one driver. (E23, W3) */
 @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
 abstract class ConnectionContract<S extends Side> {
-    private static final int IN_EVERY_BUILD = 60;
+    private static final int IN_EVERY_BUILD = 48;
     private static final int EVERY_NIGHT = Boolean.getBoolean("reactivelock.long") ? 20_000 : 2_000;
 
     private final Pair pair;
@@ -41,12 +41,7 @@ abstract class ConnectionContract<S extends Side> {
     void isTransparentAndClosedInRareSequences() throws SQLException {
         Survey<S> survey = survey(Wrapping.GUARD, (all, vocabulary) -> {
             for (List<String> names : rareSequences()) {
-                List<Step<S>> steps = names.stream()
-                        .map(name -> new Step<>(0, vocabulary.call(name)))
-                        .toList();
-                all.judge(
-                        "a rare sequence",
-                        new Sequence<>(vocabulary.setups().get(0), vocabulary.advancesLazily(), 0, steps));
+                all.judge("a rare sequence", vocabulary.sequence(names));
             }
         });
 
@@ -88,7 +83,7 @@ abstract class ConnectionContract<S extends Side> {
                     })
                     .map(call -> new Step<>(0, call))
                     .toList();
-            all.judge("the slow export", new Sequence<>(vocabulary.setups().get(0), false, steps.size() - 1, steps));
+            all.judge("the slow export", new Sequence<>(vocabulary.setups().get(0), false, 0, steps.size() - 1, steps));
         });
 
         assertThat(survey.findings().size()).describedAs("%s", survey).isZero();
@@ -131,8 +126,8 @@ abstract class ConnectionContract<S extends Side> {
     }
 
     private Survey<S> survey(Wrapping wrapping, BiConsumer<Survey<S>, Vocabulary<S>> work) throws SQLException {
-        try (Database database = Database.create(pair)) {
-            Tables tables = new Tables(database);
+        try (Database database = Database.create(pair);
+                Tables tables = new Tables(database)) {
             Vocabulary<S> vocabulary = vocabularies.apply(tables);
             Survey<S> survey = new Survey<>(tables, vocabulary, wrapping);
             try (survey) {

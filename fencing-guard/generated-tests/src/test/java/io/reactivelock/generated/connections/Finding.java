@@ -15,6 +15,11 @@ record Finding(Law law, String kind, String story, int steps) {
         CLOSED
     }
 
+    /** Tells whether the symptom shows only after the last call. */
+    boolean isOfEnd() {
+        return kind.equals(Judge.OTHER_DATA) || kind.equals(Judge.OTHER_STATE) || kind.equals(Judge.BROKEN);
+    }
+
     String title() {
         return law + ": " + kind;
     }

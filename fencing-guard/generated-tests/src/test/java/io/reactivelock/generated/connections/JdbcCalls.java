@@ -6,6 +6,7 @@ import static io.reactivelock.generated.connections.Topic.ISOLATION;
 import static io.reactivelock.generated.connections.Topic.LARGE_OBJECTS;
 import static io.reactivelock.generated.connections.Topic.METADATA;
 import static io.reactivelock.generated.connections.Topic.MODES;
+import static io.reactivelock.generated.connections.Topic.RIVALS;
 import static io.reactivelock.generated.connections.Topic.SAVEPOINTS;
 import static io.reactivelock.generated.connections.Topic.SCHEMAS;
 import static io.reactivelock.generated.connections.Topic.STATEMENTS;
@@ -52,6 +53,7 @@ final class JdbcCalls {
         all.addTransactions();
         all.addStatements();
         all.addBatches();
+        all.addRivals();
         all.addCursors();
         all.addSettings();
         all.addMetadata();
@@ -71,7 +73,18 @@ final class JdbcCalls {
 
     private void addTexts() {
         for (Text text : Text.all(tables)) {
-            calls.add(text.sentBy("execute", (side, sql) -> execute(side, side.connection, sql)));
+            Call<JdbcSide> call = text.sentBy("execute", (side, sql) -> execute(side, side.connection, sql));
+            calls.addAll(tables.rival().variants(call));
+            if (text.topic() == Topic.SCRIPTS
+                    && driver == JdbcDriver.MARIADB
+                    && text.name().contains("SELECT")) {
+                calls.add(text.sentBy("stream", (side, sql) -> {
+                    try (Statement statement = side.connection.createStatement()) {
+                        statement.setFetchSize(1);
+                        side.seeResults(statement, statement.execute(sql));
+                    }
+                }));
+            }
             if (text.topic().isBasic() || text.topic() == Topic.TRANSACTIONS_AS_TEXT) {
                 calls.add(text.sentBy("prepare and execute", (side, sql) -> {
                     try (PreparedStatement statement = side.connection.prepareStatement(sql)) {
@@ -83,7 +96,7 @@ final class JdbcCalls {
     }
 
     private static void execute(JdbcSide side, Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
+        try (Statement statement = side.running(connection.createStatement())) {
             side.seeResults(statement, statement.execute(sql));
         }
     }
@@ -133,6 +146,16 @@ final class JdbcCalls {
                 s.seeRows(insert.getGeneratedKeys());
             }
         });
+        if (!tables.pair().isPostgres()) {
+            add(STATEMENTS, "ask the connection for the warnings of a write, and clear them", s -> {
+                try (Statement insert = s.connection.createStatement()) {
+                    s.see(insert.executeUpdate(s.sql("INSERT IGNORE INTO item_# VALUES (1, 1)")));
+                    s.seeWarnings(s.connection.getWarnings());
+                    insert.clearWarnings();
+                    s.seeWarnings(insert.getWarnings());
+                }
+            });
+        }
         add(STATEMENTS, "executeQuery of an update", s -> {
             try (Statement statement = s.connection.createStatement()) {
                 s.seeRows(statement.executeQuery(s.sql(UPDATE)));
@@ -183,18 +206,58 @@ final class JdbcCalls {
         for (String middle : List.of("DELETE FROM item_# WHERE id = 5", "INSERT INTO item_# VALUES (1, 1)", "SELEC")) {
             addBatch(UPDATE, middle, UPDATE);
         }
-        addBatch(UPDATE, "COMMIT");
+        Call<JdbcSide> committing = batch(UPDATE, "COMMIT");
+        calls.add(driver == JdbcDriver.PGJDBC ? committing : committing.with(Trait.NEEDS_AUTO_COMMIT));
     }
 
     private void addBatch(String... texts) {
-        add(BATCHES, "batch " + List.of(texts), s -> {
-            try (Statement statement = s.connection.createStatement()) {
+        calls.add(batch(texts));
+    }
+
+    private static Call<JdbcSide> batch(String... texts) {
+        return Call.of(BATCHES, "batch " + List.of(texts), s -> {
+            try (Statement statement = s.running(s.connection.createStatement())) {
                 for (String text : texts) {
                     statement.addBatch(s.sql(text));
                 }
                 s.see(Arrays.toString(statement.executeBatch()));
             }
         });
+    }
+
+    private void addRivals() {
+        Rival rival = tables.rival();
+        Call<JdbcSide> prepared = Call.of(BATCHES, "a prepared batch", s -> {
+            try (PreparedStatement update =
+                    s.running(s.connection.prepareStatement(s.sql(Rival.PAUSING + " WHERE id = ?")))) {
+                for (int id = 1; id <= 3; id++) {
+                    update.setInt(1, id);
+                    update.addBatch();
+                }
+                s.see(Arrays.toString(update.executeBatch()));
+            }
+        });
+        Call<JdbcSide> plain = batch(UPDATE, Rival.PAUSING + " WHERE id = 2", "DELETE FROM item_# WHERE id = 3");
+        for (Call<JdbcSide> batch : List.of(prepared, plain)) {
+            calls.add(rival.cancelling(batch));
+            calls.add(rival.deadlocking(tables.pair().isPostgres() ? batch : batch.meeting(Accepted.WHOLE_BATCH)));
+        }
+        add(RIVALS, "getGeneratedKeys() before and after a migration", this::writeDuringMigration, Trait.ALONE);
+    }
+
+    private void writeDuringMigration(JdbcSide side) throws SQLException {
+        String sql = tables.rival().unprepared("UPDATE migrated SET n = n + 1 WHERE id = ?");
+        // pgjdbc prepares a statement on the server at its fifth use
+        for (int use = 0; use < 6; use++) {
+            if (use == 5 && !side.isInTransaction()) {
+                tables.rival().migrate();
+            }
+            try (PreparedStatement update = side.connection.prepareStatement(sql, Statement.RETURN_GENERATED_KEYS)) {
+                update.setInt(1, 1);
+                side.see(update.executeUpdate());
+                side.seeRows(update.getGeneratedKeys());
+            }
+        }
     }
 
     private void addCursors() {

@@ -61,23 +61,30 @@ final class JdbcClient implements Client<JdbcSide> {
     @Override
     public void run(Lease lease, Program<JdbcSide> program) throws Exception {
         used.clear();
-        if (lease == null) {
-            program.run(side -> new JdbcSide(side, borrow(), fetchSize));
-            return;
-        }
-        THREADS.withLease(lease, held -> {
-            program.run(side -> new JdbcSide(
-                    side,
-                    wrapping.isGuard() ? guard.fenced(borrow()) : wrapping.control(Connection.class, borrow(), null),
-                    fetchSize));
-            return true;
+        program.run(new Lender<>() {
+            @Override
+            public JdbcSide borrow(int side) throws SQLException {
+                Connection pooled = pool.getConnection();
+                used.add(pooled.unwrap(driver.type));
+                return new JdbcSide(side, lease == null ? pooled : wrap(pooled), pooled, driver, fetchSize);
+            }
+
+            @Override
+            public void lock(Rest rest) throws Exception {
+                if (lease == null) {
+                    rest.run();
+                    return;
+                }
+                THREADS.withLease(lease, held -> {
+                    rest.run();
+                    return true;
+                });
+            }
         });
     }
 
-    private Connection borrow() throws SQLException {
-        Connection pooled = pool.getConnection();
-        used.add(pooled.unwrap(driver.type));
-        return pooled;
+    private Connection wrap(Connection pooled) {
+        return wrapping.isGuard() ? guard.fenced(pooled) : wrapping.control(Connection.class, pooled, null);
     }
 
     @Override

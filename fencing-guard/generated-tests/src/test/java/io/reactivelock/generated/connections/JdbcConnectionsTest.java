@@ -1,5 +1,8 @@
 package io.reactivelock.generated.connections;
 
+import static io.reactivelock.generated.connections.Vocabulary.LOCK;
+import static io.reactivelock.generated.connections.Vocabulary.TAKEOVER;
+
 import io.reactivelock.generated.Pair;
 import io.reactivelock.generated.Server;
 import io.reactivelock.testservers.MySqlExtension;
@@ -64,7 +67,16 @@ class JdbcConnectionsTest {
                             "open cursor SELECT abs(n) FROM item_# ORDER BY id",
                             "executeUpdate without its parameters"),
                     List.of("setReadOnly(true)", "execute START TRANSACTION READ ONLY"),
-                    List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "rollback()"));
+                    List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "rollback()"),
+                    List.of("execute CALL fails_halfway_#()", "execute ROLLBACK"),
+                    List.of("execute CALL handles_#()", "execute CALL chooses_level_#()"),
+                    List.of("cancel execute CALL pauses_halfway_#()", "execute ROLLBACK"),
+                    List.of("cancel execute CALL pauses_#()", TAKEOVER),
+                    List.of("cross the locks of a prepared batch"),
+                    List.of("execute {first}; BEGIN; {second}; {fail}; COMMIT", "execute ROLLBACK"),
+                    List.of("getGeneratedKeys() before and after a migration"),
+                    List.of("execute COMMIT AND CHAIN", LOCK, "executeUpdate with parameters", "execute ROLLBACK"),
+                    List.of("execute BEGIN", "executeUpdate with parameters", LOCK));
         }
 
         @Override

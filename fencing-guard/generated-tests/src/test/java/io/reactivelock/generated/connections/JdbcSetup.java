@@ -19,6 +19,16 @@ record JdbcSetup(JdbcPool pool, boolean hasFailover, String options) implements 
     }
 
     @Override
+    public boolean isManual() {
+        return !pool.isAutoCommit();
+    }
+
+    @Override
+    public boolean mayChangeSession() {
+        return hasFailover;
+    }
+
+    @Override
     public boolean forgetsTransactionAtError() {
         return options.contains("useLocalTransactionState=true");
     }

@@ -11,16 +11,21 @@ import java.util.StringJoiner;
 /** A JDBC connection, and the objects that a program keeps between its calls. */
 final class JdbcSide extends Side {
     final Connection connection;
-    private final int fetchSize;
+    final int fetchSize;
+    private final Connection pooled;
+    private final JdbcDriver driver;
     Savepoint savepoint;
     Statement kept;
+    private volatile Statement running;
     private Object unwrapped;
     private Statement reader;
     private ResultSet cursor;
 
-    JdbcSide(int number, Connection connection, int fetchSize) {
+    JdbcSide(int number, Connection connection, Connection pooled, JdbcDriver driver, int fetchSize) {
         super(number);
         this.connection = connection;
+        this.pooled = pooled;
+        this.driver = driver;
         this.fetchSize = fetchSize;
     }
 
@@ -31,6 +36,18 @@ final class JdbcSide extends Side {
             unwrapped = connection.unwrap(type);
         }
         return type.cast(unwrapped);
+    }
+
+    /** Notes the statement that a cancel applies to. */
+    <T extends Statement> T running(T statement) {
+        running = statement;
+        return statement;
+    }
+
+    @Override
+    boolean cancel() throws SQLException {
+        running.cancel();
+        return true;
     }
 
     /** Reads the warnings and every result of an executed statement. */
@@ -97,6 +114,15 @@ final class JdbcSide extends Side {
     @Override
     boolean isAutoCommit() throws SQLException {
         return connection.getAutoCommit();
+    }
+
+    @Override
+    boolean isInTransaction() throws SQLException {
+        // an error of MySQL carries no status, so its drivers guess until the next reply
+        if (hasFailed() && driver != JdbcDriver.PGJDBC && cursor == null) {
+            pooled.isValid(0);
+        }
+        return !connection.getAutoCommit() || driver.hasTransaction(pooled);
     }
 
     @Override

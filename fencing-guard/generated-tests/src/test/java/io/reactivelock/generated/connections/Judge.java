@@ -5,17 +5,23 @@ import io.reactivelock.generated.connections.Call.Trait;
 import io.reactivelock.generated.connections.Client.Returned;
 import io.reactivelock.generated.connections.Finding.Law;
 import io.reactivelock.generated.connections.Sequence.Step;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Applies a law to the runs of a sequence. */
 final class Judge<S extends Side> {
     static final String STALE_WRITE = "a stale holder changes the data";
+    static final String OTHER_DATA = "other data at the end";
+    static final String OTHER_STATE = "a connection returns in another state";
+    static final String BROKEN = "the pool gets a broken connection";
     static final String BREAKDOWN = "the run breaks down";
 
     /** A driver can hang by itself, as MariaDB's does after an error among several results. Nothing can be compared. */
@@ -28,6 +34,9 @@ final class Judge<S extends Side> {
     /** The outcomes under the valid lease. */
     private List<Outcome> outcomes = List.of();
 
+    /** Whether a finding belongs to a shorter sequence, whose own judge has looked for an excuse. */
+    private boolean isShortened;
+
     Judge(Runner<S> runner, Sequence<S> sequence, Consumer<Accepted> accept) {
         this.runner = runner;
         this.sequence = sequence;
@@ -38,105 +47,71 @@ final class Judge<S extends Side> {
         return law == Law.TRANSPARENT ? transparent().flatMap(this::unlessOfOtherMode) : closed();
     }
 
-    /** Judges the sequence again without its first call that may meet another mode. */
+    /** Judges the sequence again without the call that has met another mode. A loss in silence has no excuse. */
     private Optional<Finding> unlessOfOtherMode(Finding finding) {
-        for (int index = 0; index < Math.min(finding.steps(), size()); index++) {
-            if (meetsOtherMode(index, finding) || setsModeAfterFailure(index) || setsLevelOfFailedCommit(index)) {
-                accept.accept(call(index).mayBe(Effect.OTHER_MODE) ? call(index).accepted() : Accepted.PENDING_MODE);
-                return new Judge<>(runner, sequence.without(index, index + 1), accept).apply(Law.TRANSPARENT);
+        if (isShortened || finding.kind().startsWith(BREAKDOWN)) {
+            return Optional.of(finding);
+        }
+        OtherModes<S> modes = new OtherModes<>(sequence, outcomes, finding);
+        for (int index = sequence.lock(); index < Math.min(finding.steps(), size()); index++) {
+            Optional<Accepted> excuse = modes.metBy(index)
+                    .filter(entry ->
+                            entry.effect == Effect.WARNED || !finding.kind().equals(OTHER_DATA));
+            if (excuse.isPresent()) {
+                return judgeWithout(index, excuse.get());
             }
         }
         return Optional.of(finding);
     }
 
-    /** The guard's step has begun a transaction for the failed statement, where the bare driver may have begun none. */
-    private boolean setsModeAfterFailure(int index) {
-        List<Step<S>> steps = sequence.steps();
-        Topic topic = call(index).topic();
-        boolean lacksSavepoint = topic == Topic.SAVEPOINTS
-                && !call(index).has(Trait.OPENS)
-                && ofSameSide(index, 0, index).noneMatch(call -> call.has(Trait.OPENS));
-        return (topic == Topic.MODES || topic == Topic.ISOLATION || lacksSavepoint)
-                && IntStream.range(0, Math.min(index, outcomes.size()))
-                        .filter(earlier ->
-                                steps.get(earlier).side() == steps.get(index).side())
-                        .anyMatch(earlier -> outcomes.get(earlier).failure() != null);
-    }
-
-    /** r2dbc-postgresql goes on reporting the level of a transaction whose commit has failed. */
-    private boolean setsLevelOfFailedCommit(int index) {
-        List<Step<S>> steps = sequence.steps();
-        return call(index).topic() == Topic.ISOLATION
-                && IntStream.range(index, Math.min(size(), outcomes.size()))
-                        .filter(later ->
-                                steps.get(later).side() == steps.get(index).side())
-                        .anyMatch(later -> call(later).has(Trait.COMMITS)
-                                && outcomes.get(later).failure() != null);
-    }
-
-    /** Tells whether a call is in the situation that its entry in the list describes. */
-    private boolean meetsOtherMode(int index, Finding finding) {
-        if (!call(index).mayBe(Effect.OTHER_MODE)) {
-            return false;
-        }
-        boolean followsBegin = ofSameSide(index, 0, index).anyMatch(call -> call.has(Trait.OPENS));
-        return switch (call(index).accepted()) {
-            case AUTO_COMMIT_AS_TEXT ->
-                followsBegin || ofSameSide(index, 0, size()).anyMatch(call -> call.topic() == Topic.TRANSACTIONS);
-            case PENDING_MODE ->
-                (call(index).has(Trait.OPENS) || call(index).has(Trait.SESSION_MODE))
-                        // the server keeps the mode of a transaction that this switch has committed
-                        ? ofSameSide(index, index + 1, Math.min(finding.steps(), size()))
-                                        .anyMatch(call -> call.has(Trait.AUTOMATIC))
-                                || (call(index).has(Trait.OPENS) && isManual(index) && followsStatement(index))
-                        : meetsCheck(index, finding);
-            // a driver that sends this switch fails at once if a stream is open
-            default ->
-                (call(index).topic() == Topic.SAVEPOINTS ? isManual(index) : followsBegin || isSkippedAfterError(index))
-                        && (!call(index).has(Trait.AUTOMATIC) || index + 1 == finding.steps());
-        };
-    }
-
-    /**
-     * Tells whether a checked statement precedes the call that sets a mode, or follows it before the call that differs.
-     * That call counts too if it has several statements, because the first can use up the mode.
-     */
-    private boolean meetsCheck(int index, Finding finding) {
-        int last = Math.min(finding.steps() - 1, size());
-        boolean looksBack = index == last || isManual(index);
-        return (index < last && last < size() && call(last).has(Trait.SEVERAL))
-                || Stream.concat(ofSameSide(index, looksBack ? 0 : index, index), ofSameSide(index, index + 1, last))
-                        .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
-    }
-
-    /** A driver skips a begin only if the server has reported a transaction, which the guard's check then begins. */
-    private boolean followsStatement(int index) {
-        return ofSameSide(index, 0, index).anyMatch(call -> call.topic() != Topic.TRANSACTIONS);
-    }
-
-    private boolean isManual(int index) {
-        return ofSameSide(index, 0, index).anyMatch(call -> call.has(Trait.MANUAL));
-    }
-
-    private boolean isSkippedAfterError(int index) {
-        return sequence.setup().forgetsTransactionAtError()
-                && outcomes.stream().limit(index).anyMatch(outcome -> outcome.failure() != null);
-    }
-
-    private Stream<Call<S>> ofSameSide(int index, int from, int to) {
-        List<Step<S>> steps = sequence.steps();
-        return IntStream.range(from, to)
-                .mapToObj(steps::get)
-                .filter(step -> step.side() == steps.get(index).side())
-                .map(Step::call);
+    private Optional<Finding> judgeWithout(int index, Accepted entry) {
+        accept.accept(entry);
+        isShortened = true;
+        return new Judge<>(runner, sequence.without(index, index + 1), accept).apply(Law.TRANSPARENT);
     }
 
     private Optional<Finding> transparent() {
+
         Run valid = runner.valid(sequence);
         outcomes = valid.outcomes;
-        IntPredicate isRefused = index -> index < Math.min(size(), valid.outcomes.size())
-                && call(index).mayBe(Effect.REFUSED)
-                && valid.outcomes.get(index).isRefusal();
+        Set<Integer> refused = IntStream.range(0, Math.min(size(), outcomes.size()))
+                .filter(index -> refusal(index) != null)
+                .boxed()
+                .collect(Collectors.toCollection(HashSet::new));
+        return compare(valid, refused);
+    }
+
+    /** Returns the entry of the list that a refused call has met, or null. */
+    private Accepted refusal(int index) {
+        if (outcomes.get(index).isRefusal("the transaction began before the lock was taken")) {
+            return followsEarlierTransaction(index) ? Accepted.EARLIER_TRANSACTION : null;
+        }
+        if (outcomes.get(index).isRefusal("a prepared SET autocommit")) {
+            return call(index).has(Trait.AUTOMATIC) ? Accepted.PREPARED_SWITCH : null;
+        }
+        return call(index).mayBe(Effect.REFUSED) && outcomes.get(index).isRefusal()
+                ? call(index).accepted()
+                : null;
+    }
+
+    /** Tells whether the connection was in use before the lock, and the driver has not committed since. */
+    private boolean followsEarlierTransaction(int index) {
+        int side = sequence.steps().get(index).side();
+        boolean isOpen = false;
+        for (int earlier = 0; earlier < index; earlier++) {
+            if (sequence.steps().get(earlier).side() == side) {
+                boolean hasCommitted = call(earlier).has(Trait.COMMITS)
+                        && !call(earlier).has(Trait.AUTOMATIC)
+                        && outcomes.get(earlier).failure() == null;
+                isOpen = !hasCommitted && (isOpen || earlier < sequence.lock());
+            }
+        }
+        return isOpen;
+    }
+
+    /** Compares the valid run with a bare one that leaves out the calls which must have had no effect. */
+    private Optional<Finding> compare(Run valid, Set<Integer> leftOut) {
+        IntPredicate isRefused = leftOut::contains;
         Run bare = runner.bare(sequence, isRefused);
         if (bare.breakdown != null) {
             return found(Law.TRANSPARENT, OF_DRIVER, bare, size(), bare.breakdown);
@@ -147,13 +122,30 @@ final class Judge<S extends Side> {
         for (int index = 0; index < bare.outcomes.size(); index++) {
             Outcome expected = bare.outcomes.get(index);
             if (expected == null) {
-                accept.accept(call(index).accepted());
+                Accepted entry = refusal(index) == null ? call(index).accepted() : refusal(index);
+                if (!entry.appliesTo(bare.leftOutOfTransaction.contains(index))) {
+                    return found(
+                            Law.TRANSPARENT,
+                            "a refusal outside its entry " + entry,
+                            valid,
+                            index + 1,
+                            entry.difference);
+                }
+                accept.accept(entry);
                 continue;
             }
             Topic topic = index < size() ? call(index).topic() : Topic.TRANSACTIONS;
-            Optional<String> kind = valid.outcomes.get(index).differenceFrom(expected, topic);
-            if (kind.isPresent() && index < size() && call(index).mayBe(Effect.OTHER_ANSWER)) {
+            Outcome outcome = valid.outcomes.get(index);
+            Optional<String> kind = outcome.differenceFrom(expected, topic);
+            if (kind.isPresent() && mayBe(index, Effect.OTHER_ANSWER) && outcome.isStartOf(expected)) {
                 accept.accept(call(index).accepted());
+            } else if (kind.isPresent() && mayBe(index, Effect.FAILS_WHOLE) && outcome.isDeadlockWithoutCounts()) {
+                leftOut.add(index);
+                return compare(valid, leftOut);
+            } else if (mayBe(index, Effect.OTHER_ERROR)
+                    && outcome.meetsFailedTransaction()
+                    && expected.failure() != null) {
+                return judgeWithout(index, call(index).accepted());
             } else if (kind.isPresent() && index >= size() && failsOnlyInTransaction(valid, index, isRefused)) {
                 accept.accept(Accepted.OPEN_AT_CLOSE);
                 return Optional.empty();
@@ -169,7 +161,7 @@ final class Judge<S extends Side> {
             }
             String evidence = Tables.only(valid.contents, bare.contents) + ", but the bare driver leaves "
                     + Tables.only(bare.contents, valid.contents);
-            return found(Law.TRANSPARENT, "other data at the end", valid, size(), evidence);
+            return found(Law.TRANSPARENT, OTHER_DATA, valid, size(), evidence);
         }
         return compareReturns(valid, bare, isRefused);
     }
@@ -187,7 +179,7 @@ final class Judge<S extends Side> {
             return Optional.empty(); // the program itself has broken its connection
         }
         if (valid.damage != null) {
-            return found(Law.TRANSPARENT, "the pool gets a broken connection", valid, size(), valid.damage);
+            return found(Law.TRANSPARENT, BROKEN, valid, size(), valid.damage);
         }
         long transactions = count(valid, Returned::hasTransaction) - count(bare, Returned::hasTransaction);
         long manual = count(valid, Returned::isManual) - count(bare, Returned::isManual);
@@ -202,7 +194,7 @@ final class Judge<S extends Side> {
         }
         if (manual > 0 || transactions + manual > 0 || hasOtherSettings) {
             String evidence = "the pool has " + valid.returned + ", but after the bare driver " + bare.returned;
-            return found(Law.TRANSPARENT, "a connection returns in another state", valid, size(), evidence);
+            return found(Law.TRANSPARENT, OTHER_STATE, valid, size(), evidence);
         }
         return Optional.empty();
     }
@@ -227,8 +219,8 @@ final class Judge<S extends Side> {
             return found(Law.CLOSED, STALE_WRITE, stale, size(), evidence);
         }
         // a takeover may end a session after its last call, which the guard cannot notice
-        if (stale.damage != null && sequence.takeover() == 0) {
-            return found(Law.CLOSED, "the pool gets a broken connection", stale, size(), stale.damage);
+        if (stale.damage != null && sequence.startsStale()) {
+            return found(Law.CLOSED, BROKEN, stale, size(), stale.damage);
         }
         if (stale.returned.stream().anyMatch(Returned::isManual)
                 && !leavesManual(stale, 0)
@@ -257,15 +249,26 @@ final class Judge<S extends Side> {
     private Optional<Finding> found(Law law, String kind, Run run, int calls, Object evidence) {
         StringBuilder story = new StringBuilder("on " + sequence.setup());
         story.append(sequence.isFirstUse() ? ", with a new lease" : "");
-        IntStream.range(0, calls).forEach(index -> {
-            if (law == Law.CLOSED && index == sequence.takeover()) {
-                story.append("\n      the next holder advances");
+        IntConsumer events = index -> {
+            if (index > 0 && index == sequence.lock()) {
+                story.append("\n      " + Vocabulary.LOCK);
             }
+            if (law == Law.CLOSED && index == Math.max(sequence.lock(), sequence.takeover())) {
+                story.append("\n      " + Vocabulary.TAKEOVER);
+            }
+        };
+        IntStream.range(0, calls).forEach(index -> {
+            events.accept(index);
             List<Step<S>> steps = sequence.steps();
             story.append("\n      ").append(index < size() ? steps.get(index) : "close()");
             story.append("  ->  ").append(index < run.outcomes.size() ? run.outcomes.get(index) : "no end");
         });
+        events.accept(calls);
         return Optional.of(new Finding(law, kind, story + "\n      ! " + evidence, Math.min(calls, size())));
+    }
+
+    private boolean mayBe(int index, Effect effect) {
+        return index < size() && call(index).mayBe(effect);
     }
 
     private Call<S> call(int index) {

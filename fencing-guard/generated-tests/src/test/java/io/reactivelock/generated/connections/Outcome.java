@@ -2,8 +2,10 @@ package io.reactivelock.generated.connections;
 
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
 import java.sql.BatchUpdateException;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -16,8 +18,12 @@ import java.util.stream.Stream;
  * @param failure the error, or null
  */
 record Outcome(List<String> values, List<String> warnings, Throwable failure) {
+    static final String OTHER_VALUES = "other values in ";
+
     /** Connector/J refuses a call during a stream with this SQLSTATE. The type depends on what it has tried to send. */
     private static final String MISUSE = "S1000";
+
+    private static final String DEADLOCK = "/1213";
 
     /** Returns the parts of an error that programs act on. A message can name the session, so it is left out. */
     String error() {
@@ -35,9 +41,37 @@ record Outcome(List<String> values, List<String> warnings, Throwable failure) {
         return failure instanceof R2dbcException sql ? type + " " + sql.getSqlState() + "/" + sql.getErrorCode() : type;
     }
 
+    /** Tells whether the guard has said that it will never send this call. */
     boolean isRefusal() {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .anyMatch(FencingGuardException.class::isInstance);
+        return causes().anyMatch(cause -> cause instanceof FencingGuardException own && own.kind() == Kind.PERMANENT);
+    }
+
+    boolean isRefusal(String reason) {
+        return isRefusal() && message().contains(reason);
+    }
+
+    /** Tells whether the call has failed with a deadlock, and has confirmed no row. */
+    boolean isDeadlockWithoutCounts() {
+        boolean hasCounts = failure instanceof BatchUpdateException batch
+                && Arrays.stream(batch.getUpdateCounts()).anyMatch(count -> count != Statement.EXECUTE_FAILED);
+        return error().endsWith(DEADLOCK)
+                && !hasCounts
+                && values.stream().noneMatch(value -> value.startsWith("count"));
+    }
+
+    boolean meetsFailedTransaction() {
+        return error().contains(" 25P02/");
+    }
+
+    /** Tells whether the call has only omitted its last answers, or was refused at that point. */
+    boolean isStartOf(Outcome bare) {
+        return (isRefusal() || error().equals(bare.error()))
+                && !values.isEmpty()
+                && values.equals(bare.values.subList(0, Math.min(values.size(), bare.values.size())));
+    }
+
+    private Stream<Throwable> causes() {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
     }
 
     /** Names the kind of difference from the bare driver's outcome, so that findings with one cause meet. */
@@ -47,7 +81,7 @@ record Outcome(List<String> values, List<String> warnings, Throwable failure) {
             return Optional.of(got + " in place of " + (isRefusal() ? "the driver's outcome" : bare.error()));
         }
         if (!values.equals(bare.values)) {
-            return Optional.of("other values in " + topic);
+            return Optional.of(OTHER_VALUES + topic);
         }
         return warnings.equals(bare.warnings) ? Optional.empty() : Optional.of("other warnings in " + topic);
     }

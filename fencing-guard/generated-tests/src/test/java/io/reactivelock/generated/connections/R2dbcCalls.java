@@ -17,7 +17,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.buffer.Unpooled;
 import io.r2dbc.postgresql.api.PostgresqlConnection;
-import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Blob;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.IsolationLevel;
@@ -39,9 +38,9 @@ import reactor.core.publisher.Mono;
 
 /** The vocabulary of R2DBC. */
 final class R2dbcCalls {
-    private static final String UPDATE = "UPDATE item_# SET n = n + 1 WHERE id = 1";
+    static final String UPDATE = "UPDATE item_# SET n = n + 1 WHERE id = 1";
     private static final String DUPLICATE = "INSERT INTO item_# VALUES (1, 1)";
-    private static final String SELECT = "SELECT n FROM item_# ORDER BY id";
+    static final String SELECT = "SELECT n FROM item_# ORDER BY id";
 
     private final List<Call<R2dbcSide>> calls = new ArrayList<>();
     private final boolean isPostgres;
@@ -49,7 +48,8 @@ final class R2dbcCalls {
     private R2dbcCalls(Tables tables) {
         this.isPostgres = tables.pair().isPostgres();
         for (Text text : Text.all(tables)) {
-            calls.add(text.sentBy("execute", (side, sql) -> side.send(execute(side, sql))));
+            Call<R2dbcSide> call = text.sentBy("execute", (side, sql) -> side.send(execute(side, sql)));
+            calls.addAll(tables.rival().variants(call));
         }
     }
 
@@ -62,6 +62,7 @@ final class R2dbcCalls {
         all.addCursors();
         all.addLargeObjects();
         all.addUnwrapped();
+        all.calls.addAll(R2dbcChains.all(tables));
         return new Vocabulary<>(all.calls, R2dbcSetup.of(tables.pair()), false);
     }
 
@@ -85,7 +86,7 @@ final class R2dbcCalls {
         add(topic, name, side -> side.send(request.apply(side)));
     }
 
-    private static Flux<Object> execute(R2dbcSide side, String template) {
+    static Flux<Object> execute(R2dbcSide side, String template) {
         return segments(side.statement(template).execute());
     }
 
@@ -224,11 +225,10 @@ final class R2dbcCalls {
     }
 
     private void addBatch(String... texts) {
-        addRequest(BATCHES, "batch " + List.of(texts), s -> {
-            Batch batch = s.connection.createBatch();
-            List.of(texts).forEach(text -> batch.add(s.sql(text)));
-            return segments(batch.execute());
-        });
+        addRequest(
+                BATCHES,
+                "batch " + List.of(texts),
+                s -> segments(s.batch(List.of(texts)).execute()));
     }
 
     private void addCursors() {

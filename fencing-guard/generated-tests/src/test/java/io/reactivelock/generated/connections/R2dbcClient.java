@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.context.Context;
 
 /** An application with r2dbc-pool, whose connections are checked under a lease. */
 final class R2dbcClient implements Client<R2dbcSide> {
@@ -55,14 +54,43 @@ final class R2dbcClient implements Client<R2dbcSide> {
     public void run(Lease lease, Program<R2dbcSide> program) throws Exception {
         used.clear();
         Mono<Connection> pooled = pool.create().doOnNext(connection -> used.add(unwrap(connection)));
-        if (lease == null) {
-            program.run(side -> new R2dbcSide(side, await(pooled), Context.empty()));
-            return;
+        program.run(new Lender<>() {
+            private final List<R2dbcSide> early = new ArrayList<>();
+            private boolean isLocked;
+
+            @Override
+            public R2dbcSide borrow(int number) {
+                R2dbcSide side = new R2dbcSide(number, await(pooled));
+                if (isLocked) {
+                    fence(side, lease);
+                } else {
+                    early.add(side);
+                }
+                return side;
+            }
+
+            /** A factory can lend a connection with its open transaction, as Spring's transaction-aware one does. */
+            @Override
+            public void lock(Rest rest) throws Exception {
+                isLocked = true;
+                for (R2dbcSide side : early) {
+                    side.settle();
+                    fence(side, lease);
+                }
+                rest.run();
+            }
+        });
+    }
+
+    private void fence(R2dbcSide side, Lease lease) {
+        if (lease != null) {
+            side.useUnder(
+                    lease,
+                    wrapping.isGuard()
+                            ? await(fenced.create(lease, Mono.just(side.connection)))
+                            : wrapping.control(Connection.class, side.connection, Mono.empty()),
+                    wrapping.isGuard());
         }
-        Mono<Connection> borrowed = wrapping.isGuard()
-                ? fenced.create(lease, pooled)
-                : pooled.map(bare -> wrapping.control(Connection.class, bare, Mono.empty()));
-        program.run(side -> new R2dbcSide(side, await(borrowed), lease.putInto(Context.empty())));
     }
 
     private static Object unwrap(Connection pooled) {

@@ -1,5 +1,7 @@
 package io.reactivelock.generated.connections;
 
+import static io.reactivelock.generated.connections.Vocabulary.LOCK;
+
 import io.reactivelock.generated.Pair;
 import io.reactivelock.generated.Server;
 import io.reactivelock.testservers.MySqlExtension;
@@ -67,7 +69,15 @@ class R2dbcConnectionsTest {
                             "setTransactionIsolationLevel(READ COMMITTED)",
                             "getRowsUpdated() of a bound update",
                             "commitTransaction()",
-                            "getTransactionIsolationLevel()"));
+                            "getTransactionIsolationLevel()"),
+                    List.of("execute CALL fails_halfway_#()", "execute ROLLBACK"),
+                    List.of("execute {first}; BEGIN; {second}; {fail}; COMMIT", "isAutoCommit()"),
+                    List.of("read on another thread three bindings", "update for each count of a batch"),
+                    List.of("look for the row of each count from another session"),
+                    List.of("cancel three bindings", "cross the locks of three bindings"),
+                    List.of("beginTransaction()", "query behind commitTransaction()"),
+                    List.of("beginTransaction()", "getRowsUpdated() of a bound update", LOCK, "beginTransaction()"),
+                    List.of("beginTransaction()", LOCK, "getRowsUpdated() of a bound update", "setAutoCommit(true)"));
         }
 
         @Override

@@ -3,12 +3,14 @@ package io.reactivelock.generated.connections;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.r2dbc.postgresql.api.PostgresqlException;
+import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.ValidationDepth;
 import io.r2dbc.spi.Wrapped;
+import io.reactivelock.Lease;
 import io.reactivelock.generated.Patience;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -23,37 +25,58 @@ import java.util.stream.Stream;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.netty.tcp.TcpResources;
 import reactor.util.context.Context;
 
 /** An R2DBC connection, and the objects that a program keeps between its calls. */
 final class R2dbcSide extends Side {
-    /** A segment does not tell a warning from an error, but its SQLSTATE does. */
-    private static final Pattern WARNING = Pattern.compile("0[01]...|25001|25P01");
+    /** A segment does not tell a warning from an error, but its SQLSTATE does. Only PostgreSQL has no numbers. */
+    private static final Pattern WARNING = Pattern.compile("0[01].*|25001/0|25P01/0");
 
-    final Connection connection;
+    Connection connection;
+    boolean isGuarded;
 
     /** A publisher that one call has built, and a later one subscribes to. */
     Publisher<?> built = Mono.empty();
 
-    private final Context context;
+    private Context context = Context.empty();
+    private volatile Sinks.One<Object> cancellation = Sinks.one();
+    private volatile boolean isCancelled;
     private Connection unwrapped;
     private Stream<Object> reader = Stream.empty();
     private Iterator<Object> cursor = reader.iterator();
 
-    /** With a fetch size, r2dbc-postgresql signals an error one round trip before it learns the transaction's status. */
+    /**
+     * With a fetch size, r2dbc-postgresql signals an error one round trip before it learns the transaction's status. On
+     * MySQL, only the next reply shows a transaction that a failed procedure has left open.
+     */
     private boolean awaitsStatus;
 
-    R2dbcSide(int number, Connection connection, Context context) {
+    private volatile boolean isProcedure;
+
+    R2dbcSide(int number, Connection connection) {
         super(number);
         this.connection = connection;
-        this.context = context;
+    }
+
+    void useUnder(Lease lease, Connection wrapped, boolean byGuard) {
+        context = lease.putInto(Context.empty());
+        connection = wrapped;
+        isGuarded = byGuard;
     }
 
     private record Warning(String state, int code) {}
 
     Statement statement(String template) {
+        isProcedure = template.startsWith("CALL");
         return connection.createStatement(sql(template));
+    }
+
+    Batch batch(List<String> templates) {
+        Batch batch = connection.createBatch();
+        templates.forEach(template -> batch.add(sql(template)));
+        return batch;
     }
 
     /** Unwraps once, so that later calls use an object that the guard has handed out in an earlier transaction. */
@@ -79,7 +102,8 @@ final class R2dbcSide extends Side {
             return describe(row.row());
         }
         if (segment instanceof Result.Message message) {
-            return WARNING.matcher(String.valueOf(message.sqlState())).matches()
+            return WARNING.matcher(message.sqlState() + "/" + message.errorCode())
+                            .matches()
                     ? new Warning(message.sqlState(), message.errorCode())
                     : message.exception();
         }
@@ -101,7 +125,7 @@ final class R2dbcSide extends Side {
     }
 
     /** A driver signals a reply before it has noted that reply, and r2dbc-mariadb then sends a second BEGIN. */
-    private void settle() {
+    void settle() {
         readCursor(Integer.MAX_VALUE);
         if (awaitsStatus) {
             awaitsStatus = false;
@@ -109,6 +133,10 @@ final class R2dbcSide extends Side {
                     "the status after an error",
                     Mono.from(connection.validate(ValidationDepth.REMOTE)).toFuture());
         }
+        awaitEventLoops();
+    }
+
+    private static void awaitEventLoops() {
         List<CompletableFuture<?>> turns = new ArrayList<>();
         TcpResources.get().onClient(true).forEach(loop -> turns.add(CompletableFuture.runAsync(() -> {}, loop)));
         turns.forEach(turn -> Patience.await("a turn of an event loop", turn));
@@ -116,14 +144,32 @@ final class R2dbcSide extends Side {
 
     /** Starts a request, which queues behind the open cursor. Reads the rest of that cursor, and then the reply. */
     void send(Publisher<?> request) {
+        cancellation = Sinks.one();
+        isCancelled = false;
         CompletableFuture<List<Object>> reply = Flux.<Object>from(request)
                 .onErrorResume(Mono::just)
+                .takeUntilOther(cancellation.asMono())
                 .contextWrite(context)
                 .collectList()
                 .toFuture();
         List<Object> signals = take(Integer.MAX_VALUE);
-        signals.addAll(Patience.await("a reply", reply));
+        List<Object> own = Patience.await("a reply", reply);
+        if (isCancelled) {
+            // The signals before a cancel depend on the network. The reply to a later query shows the call's end.
+            send(segments(statement("SELECT 'after the cancel'").execute()));
+        } else {
+            signals.addAll(own);
+        }
         seeAll(signals);
+    }
+
+    /** The server hears nothing of a cancel, and finishes its statement. */
+    @Override
+    boolean cancel() {
+        isCancelled = true;
+        cancellation.tryEmitValue(true).orThrow();
+        awaitEventLoops();
+        return false;
     }
 
     private void seeAll(List<Object> signals) {
@@ -138,7 +184,7 @@ final class R2dbcSide extends Side {
             }
         }
         if (first != null) {
-            awaitsStatus = first instanceof PostgresqlException;
+            awaitsStatus |= first instanceof PostgresqlException || isProcedure;
             throw first;
         }
     }
@@ -184,6 +230,12 @@ final class R2dbcSide extends Side {
     boolean isAutoCommit() {
         settle();
         return connection.isAutoCommit();
+    }
+
+    /** These drivers deny auto-commit during a transaction. */
+    @Override
+    boolean isInTransaction() {
+        return !isAutoCommit();
     }
 
     @Override

@@ -2,7 +2,9 @@ package io.reactivelock.generated.connections;
 
 import io.reactivelock.generated.connections.Client.Returned;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** The record of one sequence in one of its three ways. */
 final class Run {
@@ -11,6 +13,9 @@ final class Run {
 
     /** The differences of the list that this run has met. */
     final List<Accepted> accepted = new ArrayList<>();
+
+    /** The steps that were left out while their connection had a transaction, or no auto-commit. */
+    final Set<Integer> leftOutOfTransaction = new HashSet<>();
 
     List<Returned> returned = List.of();
     List<String> contents = List.of();

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.IntPredicate;
 
 /** Runs sequences on long-lived pools and leases. Each run leaves the data and the sessions as it has found them. */
@@ -21,16 +22,20 @@ final class Runner<S extends Side> implements AutoCloseable {
     private final Map<Setup<S>, Instance> instances = new HashMap<>();
 
     /** A call that never returns keeps its thread, and the test goes on. */
-    private final ExecutorService threads = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "holder");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService threads = Executors.newCachedThreadPool(daemons("holder"));
 
     Runner(Tables tables, Wrapping wrapping) {
         this.tables = tables;
         this.wrapping = wrapping;
         this.leases = new Leases(tables.database());
+    }
+
+    static ThreadFactory daemons(String name) {
+        return task -> {
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(true);
+            return thread;
+        };
     }
 
     /** A client and its leases. */
@@ -73,7 +78,7 @@ final class Runner<S extends Side> implements AutoCloseable {
 
     Run stale(Sequence<S> sequence) {
         Instance instance = instance(sequence);
-        if (sequence.takeover() == 0) {
+        if (sequence.startsStale()) {
             Lease lease = sequence.isFirstUse() ? instance.staleAndUnused : instance.stale;
             return new Play(sequence, lease, true, step -> false).run();
         }
@@ -93,6 +98,7 @@ final class Runner<S extends Side> implements AutoCloseable {
         private final boolean turnsStale;
         private final IntPredicate isLeftOut;
         private final Client<S> client;
+        private final Map<Integer, S> sides = new TreeMap<>();
         private final Run run = new Run();
 
         Play(Sequence<S> sequence, Lease lease, boolean turnsStale, IntPredicate isLeftOut) {
@@ -131,28 +137,48 @@ final class Runner<S extends Side> implements AutoCloseable {
         }
 
         private void play(Client.Lender<S> lender) throws Exception {
-            Map<Integer, S> sides = new TreeMap<>();
+            if (sequence.lock() > 0) {
+                borrow(lender);
+                play(0, sequence.lock());
+                run.frozen = tables.contents();
+            }
+            lender.lock(() -> {
+                borrow(lender);
+                play(sequence.lock(), sequence.steps().size());
+                sides.values().forEach(side -> run.outcomes.add(Side.outcome(side, Side::close)));
+            });
+        }
+
+        private void borrow(Client.Lender<S> lender) throws Exception {
             for (Step<S> step : sequence.steps()) {
                 if (!sides.containsKey(step.side())) {
                     sides.put(step.side(), lender.borrow(step.side()));
                 }
             }
-            for (int index = 0; index < sequence.steps().size(); index++) {
-                Step<S> step = sequence.steps().get(index);
-                boolean isStale = turnsStale && index >= sequence.takeover();
-                S side = sides.get(step.side());
+        }
+
+        private void play(int from, int to) throws Exception {
+            for (int index = from; index < to; index++) {
+                Call<S> call = sequence.steps().get(index).call();
+                S side = sides.get(sequence.steps().get(index).side());
                 if (isLeftOut.test(index)) {
                     side.leaveOut();
+                    if (side.isInTransaction()) {
+                        run.leftOutOfTransaction.add(index);
+                    }
                     run.outcomes.add(null);
+                } else if (turnsStale && index + 1 == sequence.takeover() && !sequence.startsStale()) {
+                    run.outcomes.add(tables.rival().takingOver(this::takeOver, () -> call(side, call, false)));
                 } else {
-                    run.outcomes.add(call(side, step.call(), isStale));
-                }
-                if (turnsStale && index + 1 == sequence.takeover()) {
-                    leases.supersede(lease);
-                    run.frozen = tables.contents();
+                    boolean isStale = turnsStale && index >= Math.max(sequence.lock(), sequence.takeover());
+                    run.outcomes.add(call(side, call, isStale));
                 }
             }
-            sides.values().forEach(side -> run.outcomes.add(Side.outcome(side, Side::close)));
+        }
+
+        private void takeOver() {
+            leases.supersede(lease);
+            run.frozen = tables.contents();
         }
 
         /** Only the change of an unchecked call itself is accepted, and only if no other change precedes it. */

@@ -11,6 +11,8 @@ abstract class Side {
     private final List<String> values = Collections.synchronizedList(new ArrayList<>());
     private final List<String> warnings = Collections.synchronizedList(new ArrayList<>());
 
+    private boolean hasFailed;
+
     Side(int number) {
         this.number = number;
     }
@@ -31,6 +33,11 @@ abstract class Side {
         warnings.add(state + "/" + code);
     }
 
+    /** Tells whether any call on this connection has failed. */
+    final boolean hasFailed() {
+        return hasFailed;
+    }
+
     /** Runs one call. The program goes on after any error, as a careless one does. */
     static <S extends Side> Outcome outcome(S side, Call.Action<S> action) {
         Side record = side;
@@ -39,11 +46,12 @@ abstract class Side {
         Throwable failure = null;
         try {
             action.run(side);
-        } catch (Patience.Exhausted e) {
+        } catch (Patience.Exhausted | Rival.Failure e) {
             throw e;
         } catch (Exception e) {
             failure = e;
         }
+        record.hasFailed |= failure != null;
         return new Outcome(List.copyOf(record.values), List.copyOf(record.warnings), failure);
     }
 
@@ -51,6 +59,12 @@ abstract class Side {
     void leaveOut() {}
 
     abstract boolean isAutoCommit() throws Exception;
+
+    /** Tells whether the server has an open transaction, or the next statement begins one. */
+    abstract boolean isInTransaction() throws Exception;
+
+    /** Cancels the running call from another thread, and tells whether the driver asks the server to stop it. */
+    abstract boolean cancel() throws Exception;
 
     /** Closes the cursor, and sends a ROLLBACK as text. */
     abstract void rollBack() throws Exception;

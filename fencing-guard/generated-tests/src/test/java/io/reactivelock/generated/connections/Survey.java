@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Judges many sequences, groups the findings by kind, and shrinks the first few of each kind. */
@@ -22,6 +23,7 @@ final class Survey<S extends Side> implements AutoCloseable {
     private final Map<String, Kind> kinds = new TreeMap<>();
     private final Map<Accepted, Integer> accepted = new EnumMap<>(Accepted.class);
     private final Map<Law, Integer> breaches = new EnumMap<>(Law.class);
+    private final long start = System.nanoTime();
     private int sequences;
     private int failed;
     private int unjudged;
@@ -112,9 +114,10 @@ final class Survey<S extends Side> implements AutoCloseable {
 
     @Override
     public String toString() {
-        StringBuilder report =
-                new StringBuilder("%s: %d of %d sequences fail %s, %d others not judged; accepted differences: %s"
-                        .formatted(name, failed, sequences, breaches, unjudged, accepted));
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+        StringBuilder report = new StringBuilder(
+                "%s: %d of %d sequences fail %s, %d others not judged, in %d s; accepted differences: %s"
+                        .formatted(name, failed, sequences, breaches, unjudged, seconds, accepted));
         kinds.forEach((title, kind) -> {
             report.append("\n  ").append(kind.count).append(" x ").append(title);
             kind.examples.entrySet().stream()

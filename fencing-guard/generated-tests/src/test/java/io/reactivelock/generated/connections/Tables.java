@@ -6,6 +6,7 @@ import io.reactivelock.generated.Patience;
 import io.reactivelock.generated.Server;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,8 +14,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The application's tables, routines and role, and the settings of its sessions. A tenant has a second schema. */
-final class Tables {
+/** The application's tables and role, and the settings of its sessions. A tenant has a second schema. */
+final class Tables implements AutoCloseable {
     /** A query whose first rows reach only a reader that streams. */
     static final String FAILS_LATE = "SELECT fails_at_four(id)"
             + " FROM (SELECT 1 AS id UNION ALL SELECT 2 UNION ALL SELECT 3 UNION ALL SELECT 4) ids";
@@ -22,7 +23,7 @@ final class Tables {
     private static final String ITEMS = " VALUES (1, 10), (2, 20), (3, 30), (4, 40), (5, 50)";
 
     /** A wait for a lock ends before the test's patience does, so that the report names the call. */
-    private static final long LOCK_SECONDS = Math.max(1, Patience.LIMIT.toSeconds() / 2);
+    static final long LOCK_SECONDS = Math.max(1, Patience.LIMIT.toSeconds() / 2);
 
     private final Database database;
     private final boolean isPostgres;
@@ -32,6 +33,7 @@ final class Tables {
     private final Map<String, List<String>> parts = new LinkedHashMap<>();
 
     private final List<String> initial;
+    private final Rival rival;
 
     Tables(Database database) {
         this.database = database;
@@ -43,7 +45,13 @@ final class Tables {
         } else {
             createOnMySql();
         }
-        execute("CREATE TABLE probe (id int PRIMARY KEY)");
+        execute(
+                "CREATE TABLE probe (id int PRIMARY KEY)",
+                "CREATE TABLE contested AS SELECT 1 AS id",
+                "CREATE TABLE migrated AS SELECT 1 AS id, 0 AS n, 0 AS note");
+        parts.put("CONCAT('migrated: ', n) FROM migrated", List.of("UPDATE migrated SET n = 0"));
+        execute(Routines.shared(isPostgres));
+        execute(bothSides(Routines.ofSide(isPostgres).toArray(String[]::new)));
         forEachSide("CREATE VIEW bumping_# AS SELECT bump_#() AS n", "CREATE VIEW plain_# AS SELECT * FROM item_#");
         if (isPostgres) {
             execute("GRANT USAGE ON SCHEMA {home}, {tenant} TO {clerk}");
@@ -54,21 +62,16 @@ final class Tables {
         execute(isPostgres ? "PREPARE contents AS " + query : "PREPARE contents FROM \"" + query + "\"");
         execute(limits());
         this.initial = contents();
+        this.rival = new Rival(this);
     }
 
     private void createOnPostgres() {
         execute("CREATE SCHEMA {tenant}", "CREATE ROLE {clerk}");
-        execute("CREATE FUNCTION fails_at_four(id int) RETURNS int LANGUAGE plpgsql"
-                + " AS 'BEGIN RETURN 12 / (4 - id); END'");
         createItems(
                 "int", "ON CONFLICT (id) DO UPDATE SET n = excluded.n", "string_agg(id || '=' || n, ' ' ORDER BY id)");
-        String update = "UPDATE item_# SET n = n + 1 WHERE id = 1";
         forEachSide(
                 "CREATE TABLE deferred_# (id int UNIQUE DEFERRABLE INITIALLY DEFERRED)",
-                "CREATE TABLE document_# AS SELECT 1 AS id, lo_from_bytea(0, 'old') AS body",
-                "CREATE FUNCTION bump_#() RETURNS int LANGUAGE sql AS '" + update + " RETURNING n'",
-                "CREATE PROCEDURE writes_#() LANGUAGE sql AS '" + update + "'",
-                "CREATE PROCEDURE commits_#() LANGUAGE plpgsql AS 'BEGIN " + update + "; COMMIT; " + update + "; END'");
+                "CREATE TABLE document_# AS SELECT 1 AS id, lo_from_bytea(0, 'old') AS body");
         part("encode(lo_get(body), 'escape')", "document_#", "SELECT lo_put(body, 0, 'old') FROM document_#");
         part(
                 "obj_description('item_#'::regclass, 'pg_class')",
@@ -88,16 +91,10 @@ final class Tables {
                         named("GRANT {clerk} TO " + user),
                         // with a binary log, only an administrator could create a function otherwise
                         "SET GLOBAL log_bin_trust_function_creators = ON");
-        execute("CREATE FUNCTION fails_at_four(id int) RETURNS int DETERMINISTIC"
-                + " BEGIN IF id = 4 THEN SIGNAL SQLSTATE '22012'; END IF; RETURN id; END");
+        execute("CREATE TABLE ballast (n int)");
         createItems(
                 "int AUTO_INCREMENT", "ON DUPLICATE KEY UPDATE n = id * 10", "GROUP_CONCAT(id, '=', n ORDER BY id)");
-        String update = "UPDATE item_# SET n = n + 1 WHERE id = 1";
-        forEachSide(
-                "CREATE TABLE document_# (id int PRIMARY KEY, body blob) SELECT 1 AS id, 'old' AS body",
-                "CREATE FUNCTION bump_#() RETURNS int DETERMINISTIC BEGIN " + update + "; RETURN 1; END",
-                "CREATE PROCEDURE writes_#() BEGIN " + update + "; SELECT n FROM item_# WHERE id = 1; END",
-                "CREATE PROCEDURE commits_#() BEGIN " + update + "; COMMIT; " + update + "; END");
+        forEachSide("CREATE TABLE document_# (id int PRIMARY KEY, body blob) SELECT 1 AS id, 'old' AS body");
         part("CAST(body AS CHAR)", "document_#", "UPDATE document_# SET body = 'old'");
     }
 
@@ -141,6 +138,10 @@ final class Tables {
 
     Database database() {
         return database;
+    }
+
+    Rival rival() {
+        return rival;
     }
 
     Pair pair() {
@@ -236,5 +237,10 @@ final class Tables {
                                 "USE " + home));
         statements.addAll(limits());
         return statements;
+    }
+
+    @Override
+    public void close() throws SQLException {
+        rival.close();
     }
 }

@@ -54,7 +54,7 @@ record Text(Topic topic, String name, List<String> parts, Set<Trait> traits, Acc
                 accepted = Accepted.valueOf(word);
             }
         }
-        return new Text(topic, sql, List.of(tables.named(sql).split(" >> ", -1)), traits, accepted);
+        return new Text(topic, sql, List.of(tables.named(Routines.expanded(sql)).split(" >> ", -1)), traits, accepted);
     }
 
     private static List<String> lines() {

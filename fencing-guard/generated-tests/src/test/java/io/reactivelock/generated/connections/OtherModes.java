@@ -1,0 +1,143 @@
+package io.reactivelock.generated.connections;
+
+import io.r2dbc.spi.R2dbcException;
+import io.reactivelock.generated.connections.Accepted.Effect;
+import io.reactivelock.generated.connections.Call.Trait;
+import io.reactivelock.generated.connections.Sequence.Step;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The situations of the list in which a call meets another mode than on the bare driver.
+ *
+ * @param outcomes the outcomes under the valid lease
+ */
+record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, Finding finding) {
+    /** Returns the entry of the list by which a call can have caused the finding. */
+    Optional<Accepted> metBy(int index) {
+        if (call(index).has(Trait.NEEDS_AUTO_COMMIT) && getsHiddenTransaction(index)) {
+            return Optional.of(Accepted.HIDDEN_PROCEDURE);
+        }
+        if (call(index).has(Trait.GOES_ON) && followsBegin(index)) {
+            return Optional.of(Accepted.KEPT_OPEN);
+        }
+        if (meetsOtherMode(index)) {
+            return Optional.of(call(index).accepted());
+        }
+        if (setsModeAfterFailure(index)) {
+            return Optional.of(Accepted.EARLY_BEGIN);
+        }
+        return setsLevelOfFailedCommit(index) ? Optional.of(Accepted.PENDING_MODE) : Optional.empty();
+    }
+
+    private boolean getsHiddenTransaction(int index) {
+        return sequence.setup().mayChangeSession()
+                || ofSameSide(index, 0, index).anyMatch(call -> call.accepted() == Accepted.PENDING_MODE);
+    }
+
+    private boolean followsBegin(int index) {
+        return ofSameSide(index, 0, index).anyMatch(call -> call.has(Trait.OPENS));
+    }
+
+    /** The guard's step has begun a transaction for the failed statement, where the bare driver may have begun none. */
+    private boolean setsModeAfterFailure(int index) {
+        Topic topic = call(index).topic();
+        boolean lacksSavepoint = topic == Topic.SAVEPOINTS && !call(index).has(Trait.OPENS) && !followsBegin(index);
+        return (topic == Topic.MODES || topic == Topic.ISOLATION || lacksSavepoint)
+                && failsItself(index)
+                && isManual(index)
+                && sameSide(index, 0, index).anyMatch(earlier -> failure(earlier) != null);
+    }
+
+    /** r2dbc-postgresql goes on reporting the level of a transaction whose commit has failed. */
+    private boolean setsLevelOfFailedCommit(int index) {
+        boolean showsLevel = finding.kind().equals(Judge.OTHER_STATE)
+                || finding.kind().equals(Outcome.OTHER_VALUES + Topic.ISOLATION);
+        return call(index).topic() == Topic.ISOLATION
+                && showsLevel
+                && sameSide(index, index, size())
+                        .anyMatch(later -> call(later).has(Trait.COMMITS) && failure(later) instanceof R2dbcException);
+    }
+
+    /** Tells whether a call is in the situation that its entry in the list describes. */
+    private boolean meetsOtherMode(int index) {
+        if (!call(index).mayBe(Effect.OTHER_MODE)) {
+            return false;
+        }
+        return switch (call(index).accepted()) {
+            case AUTO_COMMIT_AS_TEXT ->
+                (followsBegin(index) && call(index).has(Trait.MANUAL))
+                        || ofSameSide(index, 0, size()).anyMatch(call -> call.topic() == Topic.TRANSACTIONS);
+            case PENDING_MODE ->
+                (call(index).has(Trait.OPENS) || call(index).has(Trait.SESSION_MODE))
+                        // the server keeps the mode of a transaction that this switch has committed
+                        ? ofSameSide(index, index + 1, Math.min(finding.steps(), size()))
+                                        .anyMatch(call -> call.has(Trait.AUTOMATIC))
+                                || (call(index).has(Trait.OPENS) && isManual(index) && followsStatement(index))
+                        : meetsCheck(index);
+            case EARLY_BEGIN -> isManual(index) && failsItself(index);
+            default ->
+                call(index).topic() == Topic.SAVEPOINTS
+                        ? isManual(index)
+                        : (followsBegin(index) && differsItself(index)) || isSkippedAfterError(index);
+        };
+    }
+
+    /**
+     * Tells whether a checked statement precedes the call that sets a mode, or follows it before the call that differs.
+     * That call counts too if it has several statements, because the first can use up the mode.
+     */
+    private boolean meetsCheck(int index) {
+        int last = Math.min(finding.steps() - 1, size());
+        boolean looksBack = index == last || isManual(index);
+        return (index < last && last < size() && call(last).has(Trait.SEVERAL))
+                || Stream.concat(ofSameSide(index, looksBack ? 0 : index, index), ofSameSide(index, index + 1, last))
+                        .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
+    }
+
+    /** A driver skips a begin only if the server has reported a transaction, which the guard's check then begins. */
+    private boolean followsStatement(int index) {
+        return ofSameSide(index, 0, index).anyMatch(call -> call.topic() != Topic.TRANSACTIONS);
+    }
+
+    private boolean isManual(int index) {
+        return sequence.setup().isManual() || ofSameSide(index, 0, index).anyMatch(call -> call.has(Trait.MANUAL));
+    }
+
+    private boolean differsItself(int index) {
+        return index + 1 == finding.steps() && !finding.isOfEnd();
+    }
+
+    private boolean failsItself(int index) {
+        return differsItself(index) && failure(index) != null;
+    }
+
+    private Throwable failure(int index) {
+        return outcomes.get(index).failure();
+    }
+
+    private boolean isSkippedAfterError(int index) {
+        return sequence.setup().forgetsTransactionAtError()
+                && outcomes.stream().limit(index).anyMatch(outcome -> outcome.failure() != null);
+    }
+
+    private Stream<Call<S>> ofSameSide(int index, int from, int to) {
+        return sameSide(index, from, to).mapToObj(this::call);
+    }
+
+    private IntStream sameSide(int index, int from, int to) {
+        List<Step<S>> steps = sequence.steps();
+        return IntStream.range(from, to)
+                .filter(other -> steps.get(other).side() == steps.get(index).side());
+    }
+
+    private Call<S> call(int index) {
+        return sequence.steps().get(index).call();
+    }
+
+    private int size() {
+        return sequence.steps().size();
+    }
+}
