@@ -55,7 +55,9 @@ public final class MongoServer implements AutoCloseable {
     private MongoServer delayed() {
         String proxy = ReplyDelay.before(
                 new ConnectionString(connectionString).getHosts().get(0));
-        return new MongoServer("mongodb://" + proxy + "/?directConnection=true", ReplyDelay.describe(kind), close);
+        // by default the driver opens two connections at a time, and each takes several delayed replies
+        return new MongoServer(
+                "mongodb://" + proxy + "/?directConnection=true&maxConnecting=100", ReplyDelay.describe(kind), close);
     }
 
     /** {@return a new dedicated server on a free loopback port} It stops when it is closed. */

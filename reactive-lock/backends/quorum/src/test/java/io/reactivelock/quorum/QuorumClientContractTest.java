@@ -15,7 +15,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Runs the client's contracts on three Redis servers, of which one is dead. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
-@Tag("delayed")
 class QuorumClientContractTest implements LockClientContract, LockCancellationContract {
     private static List<RedisServer> servers = List.of();
 

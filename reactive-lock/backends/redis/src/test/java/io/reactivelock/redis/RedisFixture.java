@@ -12,11 +12,13 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.resource.ClientResources;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.testservers.RedisServer;
+import io.reactivelock.testservers.ReplyDelay;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -49,8 +51,15 @@ final class RedisFixture implements AutoCloseable {
     final RedisLockBackend backend;
     private final StatefulRedisConnection<byte[], byte[]> bytes;
 
+    /** Delayed tests all run at once, and a timer and event loops for each of them would overload the machine. */
+    private static final class SideBySide {
+        static final ClientResources RESOURCES = ClientResources.create();
+    }
+
     RedisFixture(RedisServer server) {
-        client = RedisClient.create(server.uri());
+        client = ReplyDelay.isSet()
+                ? RedisClient.create(SideBySide.RESOURCES, server.uri())
+                : RedisClient.create(server.uri());
         admin = client.connect(StringCodec.UTF8);
         bytes = client.connect(ByteArrayCodec.INSTANCE);
         backend = otherBackend();
