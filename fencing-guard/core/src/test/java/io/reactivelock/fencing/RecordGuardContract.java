@@ -243,9 +243,15 @@ public interface RecordGuardContract {
             Mono<Void> next = contract.guard()
                     .advance(resource, later)
                     .then(contract.write(resource, later, value))
-                    .doOnSuccess(done -> advanced.set(true));
+                    .doOnSuccess(done -> advanced.set(true))
+                    .cache();
+            // Each early write changes the record, so an endless series could beat every attempt of the advance.
+            int early = ReplyDelay.rounds(50, 2) * contract.concurrency();
             Mono<Void> stale = Flux.range(0, Integer.MAX_VALUE)
-                    .flatMap(i -> attempt(resource, earlier, staleWrite, advanced.get()), contract.concurrency())
+                    .flatMap(
+                            i -> (i < early ? Mono.<Void>empty() : next)
+                                    .then(Mono.defer(() -> attempt(resource, earlier, staleWrite, advanced.get()))),
+                            contract.concurrency())
                     .filter(late -> late)
                     .take(tries)
                     .then();
