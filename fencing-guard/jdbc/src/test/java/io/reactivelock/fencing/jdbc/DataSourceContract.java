@@ -766,6 +766,7 @@ abstract class DataSourceContract {
 
     @Test
     @Tag("nightly")
+    @Tag("undelayed") // its silence limit is shorter than a delayed login
     void endsATransactionWhoseConnectionFallsSilent() { // G13
         TcpProxy proxy = useProxy();
         fenced = JdbcFencingGuard.create(pool, PATIENT.silenceLimit(Duration.ofSeconds(5)))
