@@ -65,6 +65,12 @@ public final class Link<C> extends Borrowed {
         return session;
     }
 
+    /** No rollback may follow a cut. Vert.x 4 would never answer one that it gets while the connection closes. */
+    @Override
+    public boolean isUnusable() {
+        return super.isUnusable() || waits.isGivenUp();
+    }
+
     Waits waits() {
         return waits;
     }
@@ -200,7 +206,7 @@ public final class Link<C> extends Borrowed {
             // A statement that waits for a lock can outlive its connection, so it is stopped first. (G12)
             Lender.briefly(interrupt(true)).subscribe(null, null, () -> session.close(true, context, then));
         } else {
-            session.close(isUnusable() || waits.isGivenUp(), context, then);
+            session.close(isUnusable(), context, then);
         }
     }
 }

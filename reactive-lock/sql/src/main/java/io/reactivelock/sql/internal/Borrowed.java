@@ -15,7 +15,7 @@ public abstract class Borrowed {
         unusable = true;
     }
 
-    public final boolean isUnusable() {
+    public boolean isUnusable() {
         return unusable;
     }
 
