@@ -23,7 +23,8 @@ enum Accepted {
     REVIVING_TEXT(
             Effect.OTHER_ERROR,
             "On PostgreSQL, a text with `ROLLBACK TO SAVEPOINT`, a write and `COMMIT` fails with `25P02` in a failed"
-                    + " transaction that has not entered its resources. Only a rollback of the whole transaction may follow.",
+                    + " transaction that has not entered its resources. Only a rollback of the whole"
+                    + " transaction may follow.",
             "The guard cannot check a failed transaction, and the text would revive and commit it."),
     UNCHECKABLE(
             Effect.REFUSED,
