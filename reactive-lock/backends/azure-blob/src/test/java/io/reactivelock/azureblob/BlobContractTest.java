@@ -70,6 +70,32 @@ class BlobContractTest implements LockListingContract {
         return BLOBS_PER_STEP + 1;
     }
 
+    // With delayed replies, these three tests outlast their leases, and Azure has no longer ones.
+
+    @Test
+    @Override
+    @Tag("undelayed")
+    @DisplayName("D2: exactly one concurrent attempt is granted, and repeating it returns its token")
+    public void grantsToOneAtATime() {
+        LockListingContract.super.grantsToOneAtATime();
+    }
+
+    @Test
+    @Override
+    @Tag("undelayed")
+    @DisplayName("O2: a pass reports every held lock of a prefix in several steps, and no released lock")
+    public void listsInSteps() {
+        LockListingContract.super.listsInSteps();
+    }
+
+    @Test
+    @Override
+    @Tag("undelayed")
+    @DisplayName("O2: a prefix is plain text, and a listed lock has its name, holder and token")
+    public void takesAPrefixAsText() {
+        LockListingContract.super.takesAPrefixAsText();
+    }
+
     /** Waits for a lease of 45 seconds. */
     @Test
     @Override

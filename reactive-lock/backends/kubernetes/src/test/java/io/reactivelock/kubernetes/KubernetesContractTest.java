@@ -54,6 +54,7 @@ class KubernetesContractTest implements ForeignEntryContract, LockNotesContract,
     @Override
     @Test
     @Tag("nightly")
+    @Tag("undelayed") // a page has so many Leases that their delayed requests take minutes
     @DisplayName("O2: a pass reports every held lock of a prefix in several steps, and no released lock")
     public void listsInSteps() {
         LockListingContract.super.listsInSteps();
