@@ -120,7 +120,9 @@ final class JdbcSide extends Side {
     boolean isInTransaction() throws SQLException {
         // an error of MySQL carries no status, so its drivers guess until the next reply
         if (hasFailed() && driver != JdbcDriver.PGJDBC && cursor == null) {
-            pooled.isValid(0);
+            try (Statement statement = pooled.createStatement()) {
+                statement.execute("DO 0"); // Connector/J ignores the status in the reply to a ping
+            }
         }
         return !connection.getAutoCommit() || driver.hasTransaction(pooled);
     }
