@@ -56,7 +56,6 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
-import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
 @Tag("full")
@@ -118,9 +117,6 @@ class EtcdFaultTest implements NetworkFaultContract {
         EtcdLockBackend cutOff = EtcdLockBackend.create(
                         List.of(ClientInterceptors.intercept(fixture.newChannel(), calls)))
                 .replyTimeout(PATIENCE);
-        // etcd's lease outlasts the preparation, and the backend's own clock ends the grant
-        VirtualTimeScheduler time = VirtualTimeScheduler.create();
-        cutOff.start(time);
         AcquireCommand command = new AcquireCommand(name(), holder(), Duration.ofHours(1), 0, 1);
         calls.holdNext(1);
 
@@ -133,7 +129,9 @@ class EtcdFaultTest implements NetworkFaultContract {
                         e -> assertThat(((LockBackendException) e).kind()).isEqualTo(Kind.UNKNOWN))
                 .verify(PATIENCE);
 
-        time.advanceTimeBy(command.leaseTime());
+        // only etcd's lease ends such a grant, so the test checks its length and then ends it
+        assertThat(fixture.leaseSeconds(command.name())).isEqualTo(EtcdLease.seconds(command.leaseTime()));
+        fixture.endLease(command.name());
         await("the lock is free", () -> fixture.stored(command.name()).isEmpty());
         cutOff.close().block(PATIENCE);
     }

@@ -9,6 +9,7 @@ import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.KeyValue;
 import io.etcd.jetcd.api.LeaseGrpc;
 import io.etcd.jetcd.api.LeaseRevokeRequest;
+import io.etcd.jetcd.api.LeaseTimeToLiveRequest;
 import io.etcd.jetcd.api.PutRequest;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -120,6 +121,15 @@ final class EtcdFixture implements AutoCloseable {
                 .getHeader()
                 .getRevision();
         keys.compact(CompactionRequest.newBuilder().setRevision(now).build());
+    }
+
+    /** Returns the whole TTL of the lease that keeps the oldest entry of a lock. */
+    long leaseSeconds(String name) {
+        long lease = stored(name).get(0).getLease();
+        return LeaseGrpc.newBlockingStub(admin)
+                .leaseTimeToLive(
+                        LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
+                .getGrantedTTL();
     }
 
     /** Ends the lease that keeps the oldest entry of a lock. */
