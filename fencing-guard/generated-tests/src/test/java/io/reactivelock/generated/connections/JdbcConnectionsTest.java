@@ -73,6 +73,7 @@ class JdbcConnectionsTest {
                     List.of("cancel execute CALL pauses_halfway_#()", "execute ROLLBACK"),
                     List.of("cancel execute CALL pauses_#()", TAKEOVER),
                     List.of("cross the locks of a prepared batch"),
+                    List.of("execute BEGIN", "cross the locks of a prepared batch", "executeUpdate with parameters"),
                     List.of("execute {first}; BEGIN; {second}; {fail}; COMMIT", "execute ROLLBACK"),
                     List.of("getGeneratedKeys() before and after a migration"),
                     List.of("execute COMMIT AND CHAIN", LOCK, "executeUpdate with parameters", "execute ROLLBACK"),

@@ -75,6 +75,10 @@ class R2dbcConnectionsTest {
                     List.of("read on another thread three bindings", "update for each count of a batch"),
                     List.of("look for the row of each count from another session"),
                     List.of("cancel three bindings", "cross the locks of three bindings"),
+                    List.of(
+                            "beginTransaction()",
+                            "cross the locks of three bindings",
+                            "getRowsUpdated() of a bound update"),
                     List.of("beginTransaction()", "query behind commitTransaction()"),
                     List.of("beginTransaction()", "getRowsUpdated() of a bound update", LOCK, "beginTransaction()"),
                     List.of("beginTransaction()", LOCK, "getRowsUpdated() of a bound update", "setAutoCommit(true)"));
