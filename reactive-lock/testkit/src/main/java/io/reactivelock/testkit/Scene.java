@@ -31,8 +31,8 @@ final class Scene implements AutoCloseable {
     /** Longer than any wait in a contract, so a lock that becomes free during a test was released. */
     private static final Duration LONG = Duration.ofMinutes(2);
 
-    /** The time that any step may take, a little below the limit of {@link ContractTime#real()}. */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    /** The longest wait for a lock or a close. It ends with a result a little before the limit of {@link ContractTime#real()}. */
+    private static final Duration WAIT_TIME = Duration.ofSeconds(90);
 
     /** How long a lease of {@link #expiringRequest()} is valid. It ends within one wait even without a skip. */
     static final Duration VALIDITY = Duration.ofMinutes(1);
@@ -78,7 +78,7 @@ final class Scene implements AutoCloseable {
         this.options = options.apply(
                 time.options()
                         .backOff(Duration.ofMillis(5), Duration.ofMillis(100))
-                        .disposeTimeout(PATIENCE),
+                        .disposeTimeout(WAIT_TIME),
                 clock);
         client = source.open(network, this.options);
         observer = source.backend();
@@ -91,7 +91,7 @@ final class Scene implements AutoCloseable {
 
     /** Returns a request with a lease time and a wait time that outlast the test. */
     LockRequest request() {
-        return LockRequest.of(name).leaseTime(LONG).waitTime(PATIENCE);
+        return LockRequest.of(name).leaseTime(LONG).waitTime(WAIT_TIME);
     }
 
     /** Returns a request with a lease that expires soon unless it is renewed. */

@@ -50,7 +50,7 @@ public abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardData
     }
 
     @Test
-    void aWriteThatWasNeverAdvancedStopsAnEarlierProcedure() throws SQLException { // E1, E23
+    void aWriteThatWasNeverAdvancedStopsAnEarlierProcedure() throws SQLException { // E1
         Connection holder = aboutToCall(database.user());
 
         await(guard.write(resource, second, this::insert));
@@ -59,7 +59,7 @@ public abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardData
     }
 
     @Test
-    void aCheckThatWasNeverAdvancedStopsAnEarlierProcedure() throws SQLException { // E1, E23
+    void aCheckThatWasNeverAdvancedStopsAnEarlierProcedure() throws SQLException { // E1
         Connection holder = aboutToCall(database.user());
 
         assertFails(guard.check(begin(READ_COMMITTED), resource, second), Kind.TRANSIENT, "begin again");
@@ -83,7 +83,7 @@ public abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardData
     }
 
     @Test
-    void aRaiseStopsAnEarlierProcedure() throws SQLException { // E12, E23
+    void aRaiseStopsAnEarlierProcedure() throws SQLException { // E12
         MySqlGuardDatabase own = installed();
         Connection holder = aboutToCall(own.user());
 

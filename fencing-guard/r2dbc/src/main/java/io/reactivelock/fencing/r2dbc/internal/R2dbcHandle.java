@@ -13,6 +13,7 @@ import io.reactivelock.fencing.internal.SqlSession;
 import io.reactivelock.sql.internal.PooledConnections;
 import java.lang.reflect.Method;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -85,6 +86,8 @@ final class R2dbcHandle extends Handle {
             receiver = receiver(lent, method, gate);
         } else if (name.equals("add")) {
             isSeries = true;
+        } else if (name.equals("flatMap") && arguments != null && arguments[0] instanceof Function<?, ?> reader) {
+            arguments[0] = noticingErrors(reader);
         }
         Object value = method.invoke(receiver, arguments);
         if (value == null || value == target || name.equals("getNotifications")) {
@@ -95,6 +98,22 @@ final class R2dbcHandle extends Handle {
         }
         Object lent = new R2dbcHandle(value, gate, session, execution, origin).proxy(INTERFACES);
         return fits(lent, method, arguments) ? lent : value;
+    }
+
+    /** A reader of segments gets an error as a value. On MySQL, that error can have ended an application's transaction. */
+    @SuppressWarnings("unchecked") // Result.flatMap declares this type
+    private Object noticingErrors(Function<?, ?> reader) {
+        if (origin == Origin.WORK
+                || !(session instanceof R2dbcSession own && own.pool().isMySql())) {
+            return reader;
+        }
+        Function<Result.Segment, ?> ofUser = (Function<Result.Segment, ?>) reader;
+        return (Function<Result.Segment, Object>) segment -> {
+            if (segment instanceof Result.Message message) {
+                gate.failed(message.exception()).onErrorComplete().subscribe();
+            }
+            return ofUser.apply(segment);
+        };
     }
 
     /** Returns a request of a driver's object that passes the gate of an application's transaction. */
