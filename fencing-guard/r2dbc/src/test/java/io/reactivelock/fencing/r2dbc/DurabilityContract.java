@@ -10,6 +10,7 @@ import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,7 +54,9 @@ public abstract class DurabilityContract extends GuardContract<Database> {
             for (String end : List.of("pg_cancel_backend", "pg_terminate_backend")) {
                 Mono<?> commit = start(call.apply(subject));
                 waiting.await(waits("count(*)"), 1);
-                waiting.number("SELECT " + end + "(pid)::int::bigint FROM (" + waits("pid") + ") AS waiting");
+                long session = waiting.number(waits("pid::bigint"));
+                waiting.number("SELECT " + end + "(" + session + ")::int::bigint");
+                cancelRepeats(commit, session);
 
                 assertFails(commit, Kind.UNKNOWN);
                 if (end.startsWith("pg_cancel")) {
@@ -152,6 +155,15 @@ public abstract class DurabilityContract extends GuardContract<Database> {
                     assertFails(rejected, Kind.TRANSIENT);
                 }
             }
+        }
+    }
+
+    /** An advance that has lost its session starts again in another one, where it would wait for the standby too. */
+    private static void cancelRepeats(Mono<?> call, long firstSession) {
+        String cancel = waits("count(pg_cancel_backend(pid))") + " AND pid <> " + firstSession;
+        CompletableFuture<?> end = call.timeout(Database.PATIENCE).toFuture();
+        while (!end.isDone()) {
+            waiting.number(cancel);
         }
     }
 
