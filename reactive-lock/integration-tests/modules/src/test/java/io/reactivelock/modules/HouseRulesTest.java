@@ -221,6 +221,7 @@ class HouseRulesTest {
                 "io.reactivelock.sql.internal",
                 "io.r2dbc.spi",
                 "io.r2dbc.postgresql.api", // the SPI cannot cancel a statement
+                "io.netty.util", // each driver frees a row's buffer, unless the guard retains it until its commit
                 "reactor..",
                 "org.reactivestreams..");
     }
