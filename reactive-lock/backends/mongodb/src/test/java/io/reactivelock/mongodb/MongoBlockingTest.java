@@ -23,18 +23,16 @@ class MongoBlockingTest implements BlockingCanary {
     @Test
     @DisplayName("G1: nothing blocks")
     void nothingBlocks() {
-        try (MongoFixture fixture = new MongoFixture()) {
-            MongoLockBackend backend = MongoFixture.otherBackend();
-            Holder holder = holder();
-            Mono<List<RenewalResult>> cycle = Mono.defer(() -> backend.tryAcquire(command("blocking", holder)))
-                    .then(backend.tryAcquire(command("blocking", holder())))
-                    .then(backend.renew(List.of(new Renewal("blocking", holder, LEASE)))
-                            .collectList())
-                    .delayUntil(renewed -> backend.release("blocking", holder))
-                    .delayUntil(renewed -> backend.close());
+        MongoLockBackend backend = MongoFixture.otherBackend();
+        Holder holder = holder();
+        Mono<List<RenewalResult>> cycle = Mono.defer(() -> backend.tryAcquire(command("blocking", holder)))
+                .then(backend.tryAcquire(command("blocking", holder())))
+                .then(backend.renew(List.of(new Renewal("blocking", holder, LEASE)))
+                        .collectList())
+                .delayUntil(renewed -> backend.release("blocking", holder))
+                .delayUntil(renewed -> backend.close());
 
-            assertThat(get(cycle.subscribeOn(Schedulers.parallel())))
-                    .containsExactly(new RenewalResult.Renewed(holder, LEASE));
-        }
+        assertThat(get(cycle.subscribeOn(Schedulers.parallel())))
+                .containsExactly(new RenewalResult.Renewed(holder, LEASE));
     }
 }
