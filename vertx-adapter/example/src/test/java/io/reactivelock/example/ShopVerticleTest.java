@@ -35,7 +35,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import reactor.core.publisher.Mono;
 
 @DisplayName("The shop of the example, over HTTP")
 @Tag("full")
@@ -173,12 +172,9 @@ class ShopVerticleTest {
         other.query("BEGIN; SELECT FROM item WHERE sku = 'lost' FOR UPDATE")
                 .execute()
                 .await();
-        CompletableFuture<HttpResponse<String>> stuck = purchase("lost");
+        CompletableFuture<HttpResponse<String>> stuck = purchaseUntilItWaitsForTheRow("lost");
         try (StatefulRedisConnection<String, String> admin = client.connect()) {
-            Mono.fromSupplier(() -> admin.sync().del("lock:{item:lost}"))
-                    .filter(deleted -> deleted == 1)
-                    .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5)))
-                    .block(Duration.ofMinutes(2));
+            admin.sync().del("lock:{item:lost}");
         }
 
         HttpResponse<String> refused = stuck.join();
@@ -187,6 +183,20 @@ class ShopVerticleTest {
         assertThat(refused.headers().firstValue("Retry-After")).isEmpty();
         other.query("ROLLBACK").execute().await();
         other.close().await();
+    }
+
+    /** The shop's wait for the lock can time out on a busy machine, before the purchase has begun. */
+    private static CompletableFuture<HttpResponse<String>> purchaseUntilItWaitsForTheRow(String sku) {
+        String waiting =
+                "SELECT pid FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE 'UPDATE item%'";
+        CompletableFuture<HttpResponse<String>> answer = purchase(sku);
+        while (pool.query(waiting).execute().await().rowCount() == 0) {
+            if (answer.isDone()) {
+                assertThat(answer.join().statusCode()).isEqualTo(503);
+                answer = purchase(sku);
+            }
+        }
+        return answer;
     }
 
     @Test
