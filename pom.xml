@@ -164,6 +164,9 @@
     <surefire.verifier.args>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</surefire.verifier.args>
     <!-- The most test JVMs of a module. Tests mostly wait, so only a module that delays other modules needs more. -->
     <surefire.forks>1</surefire.forks>
+    <!-- The same for the default build. Its tests are short, so a further JVM and its servers mostly cost more than
+         they save. -->
+    <surefire.default.forks>1</surefire.default.forks>
     <!-- the sources that annotation processors write, which Error Prone leaves alone -->
     <error-prone.excluded>.*/generated-(test-)?sources/.*</error-prone.excluded>
     <!-- Checks for libraries that no main code uses: Android, AutoValue, Flogger, Guava, Joda, Mockito, Truth, and
@@ -831,12 +834,14 @@
             <configuration>
               <properties>
                 <property>testForks</property>
+                <property>defaultTestForks</property>
                 <property>testThreads</property>
               </properties>
               <source>
                 cores = Runtime.getRuntime().availableProcessors();
                 testForks = Math.min(${surefire.forks}, cores);
-                testThreads = Math.min(8, 3 * cores);
+                defaultTestForks = Math.min(${surefire.default.forks}, cores);
+                testThreads = Math.min(8, 4 * cores);
               </source>
             </configuration>
           </execution>
@@ -928,8 +933,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
-              <!-- These tests are short, so a further JVM and its servers would cost more than they save. -->
-              <forkCount>1</forkCount>
+              <forkCount>${defaultTestForks}</forkCount>
             </configuration>
             <executions>
               <!-- -Dfull=only runs this execution whole -->

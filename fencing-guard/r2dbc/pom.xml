@@ -14,6 +14,7 @@
   <properties>
     <module.name>io.reactivelock.fencing.r2dbc</module.name>
     <surefire.forks>3</surefire.forks>
+    <surefire.default.forks>2</surefire.default.forks>
   </properties>
 
   <dependencies>

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import reactor.test.StepVerifier;
 
 @DisplayName("The demo reports a failure in one sentence, with exit code 2")
-@Tag("long")
+@Tag("nightly")
 class BadInputTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -143,6 +144,7 @@ class ShopHttpTest {
     }
 
     @Test
+    @Tag("long") // waits for the whole wait time of the example
     @DisplayName("503 with Retry-After while another client holds the lock, and the actuator reports locks, health and"
             + " meters")
     void answers503WhileTheLockIsBusy() {
