@@ -1,7 +1,7 @@
 package io.reactivelock.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.reactivelock.sql.internal.HikariPools;
+import io.reactivelock.sql.internal.pools.HikariPools;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -2,10 +2,10 @@ package io.reactivelock.jdbc;
 
 import io.r2dbc.spi.ConnectionMetadata;
 import io.r2dbc.spi.ValidationDepth;
-import io.reactivelock.sql.internal.BridgedConnection;
-import io.reactivelock.sql.internal.JdbcConnections;
-import io.reactivelock.sql.internal.JdbcWire;
-import io.reactivelock.sql.internal.Wire;
+import io.reactivelock.sql.internal.drivers.BridgedConnection;
+import io.reactivelock.sql.internal.drivers.JdbcWire;
+import io.reactivelock.sql.internal.drivers.Wire;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -1,7 +1,7 @@
 package io.reactivelock.jdbc;
 
 import io.r2dbc.spi.R2dbcException;
-import io.reactivelock.sql.internal.BridgedConnection;
+import io.reactivelock.sql.internal.drivers.BridgedConnection;
 import java.sql.SQLException;
 import java.util.Optional;
 

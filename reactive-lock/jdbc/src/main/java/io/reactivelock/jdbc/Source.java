@@ -1,6 +1,6 @@
 package io.reactivelock.jdbc;
 
-import io.reactivelock.sql.internal.JdbcConnections;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.reactivelock.pgguard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
-import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
 import io.vertx.core.Future;

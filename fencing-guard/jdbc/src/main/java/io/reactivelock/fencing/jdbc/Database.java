@@ -11,8 +11,8 @@ import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.SqlGuard;
-import io.reactivelock.fencing.internal.Waits;
-import io.reactivelock.fencing.internal.Watch;
+import io.reactivelock.fencing.internal.liveness.DeadConnectionDetector;
+import io.reactivelock.fencing.internal.session.PendingCalls;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
@@ -40,7 +40,7 @@ final class Database {
     private final Product product;
     private final JdbcPool pool;
     private final FencedLeases<JdbcSession> fenced = new FencedLeases<>();
-    private final Watch watch;
+    private final DeadConnectionDetector detector;
     private final SqlGuard<JdbcSession> guard;
 
     /** The places in which each token has advanced. Weak, so that an entry ends with its lease, which holds the token. */
@@ -52,7 +52,7 @@ final class Database {
         POOLS.add(pool.source());
         fenced.use();
         CallRunner<JdbcSession> runner = new CallRunner<>(pool, pool.options(), fenced);
-        this.watch = runner.watch();
+        this.detector = runner.detector();
         this.guard = new SqlGuard<>(pool.source(), runner, Leases.IN_CONTEXT);
     }
 
@@ -68,18 +68,18 @@ final class Database {
         return guard;
     }
 
-    Watch watch() {
-        return watch;
+    DeadConnectionDetector detector() {
+        return detector;
     }
 
-    /** Returns the waits of an application's connection, for a call under some leases. */
-    Waits waits(Connection real, SessionNotes notes, List<BoundLease> leases) throws SQLException {
-        Waits waits = notes.waits();
-        if (waits == null) {
-            waits = notes.keep(watch.on(JdbcSession.ofCaller(pool, real)));
+    /** Returns the pending calls of an application's connection, for a call under some leases. */
+    PendingCalls pendingCalls(Connection real, SessionNotes notes, List<BoundLease> leases) throws SQLException {
+        PendingCalls pendingCalls = notes.pendingCalls();
+        if (pendingCalls == null) {
+            pendingCalls = notes.keep(detector.on(JdbcSession.ofCaller(pool, real)));
         }
-        waits.hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
-        return waits;
+        pendingCalls.hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
+        return pendingCalls;
     }
 
     ApplicationTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases, SessionNotes notes) {

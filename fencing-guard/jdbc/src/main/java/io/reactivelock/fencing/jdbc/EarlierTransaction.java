@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
-import io.reactivelock.fencing.internal.StatementText;
+import io.reactivelock.fencing.internal.text.StatementText;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -7,8 +7,8 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.SessionNotes;
-import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Step;
 import io.reactivelock.sql.internal.ForeignTransactionException;
@@ -56,7 +56,7 @@ final class FencedTransaction {
         this.session = JdbcSession.ofCaller(database.pool(), real);
         this.protocol = database.transaction(session, leases, notes);
         this.threadWait = wait;
-        wait.watch(database.waits(real, notes, leases));
+        wait.countIn(database.pendingCalls(real, notes, leases));
     }
 
     private <T> Optional<T> await(Mono<T> step) throws SQLException {
@@ -124,8 +124,8 @@ final class FencedTransaction {
         protocol.requireCheckable(statement, isAlone);
     }
 
-    boolean watches(UserStatement statement, boolean isAlone) {
-        return protocol.watches(statement, isAlone);
+    boolean needsStepAfter(UserStatement statement, boolean isAlone) {
+        return protocol.needsStepAfter(statement, isAlone);
     }
 
     /** Prepares a statement for a connection in auto-commit. */
@@ -220,7 +220,7 @@ final class FencedTransaction {
         }
     }
 
-    /** Follows a watched statement. The transaction is over afterwards, unless the application has one open. */
+    /** Takes the step after a statement. The transaction is over afterwards, unless the application has one open. */
     void after(UserStatement statement, boolean hasFailed) throws SQLException {
         if (!protocol.mayCommit(statement)) {
             orRollBack(this::requireNoLoss);

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
-import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,13 +1,13 @@
 package io.reactivelock.fencing.jdbc;
 
-import io.reactivelock.fencing.internal.Waits;
+import io.reactivelock.fencing.internal.session.PendingCalls;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 
 /**
  * A holder's wait for a connection of its pool. Some pools wait without a limit, and the lock would stay taken
- * meanwhile. The watch therefore interrupts the thread at the silence limit.
+ * meanwhile. The detector therefore interrupts the thread at the silence limit.
  */
 final class PoolWait {
 
@@ -21,16 +21,16 @@ final class PoolWait {
 
     static Connection borrow(Database database) throws SQLException {
         PoolWait own = new PoolWait();
-        Waits waits = database.watch().forConnection(own::interrupt);
-        waits.begin(Waits.FOR_SERVER);
+        PendingCalls pendingCalls = database.detector().forConnection(own::interrupt);
+        pendingCalls.begin(PendingCalls.FOR_SERVER);
         try {
             return database.pool().source().getConnection();
         } catch (SQLException e) {
-            throw waits.isGivenUp()
+            throw pendingCalls.isGivenUp()
                     ? new SQLTransientConnectionException("no connection within the silenceLimit", "08001", e)
                     : e;
         } finally {
-            waits.end(Waits.FOR_SERVER);
+            pendingCalls.end(PendingCalls.FOR_SERVER);
             own.end();
         }
     }

@@ -1,8 +1,8 @@
 package io.reactivelock.fencing.jdbc;
 
-import io.reactivelock.sql.internal.JdbcConnections;
-import io.reactivelock.sql.internal.JdbcWire;
-import io.reactivelock.sql.internal.Wire;
+import io.reactivelock.sql.internal.drivers.JdbcWire;
+import io.reactivelock.sql.internal.drivers.Wire;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.reactivelock.fencing.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.reactivelock.fencing.internal.Reply;
-import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.shared.internal.TextCache;
 import java.sql.Blob;
 import java.sql.Connection;

@@ -2,8 +2,8 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -33,7 +33,7 @@ final class WorkConnection extends ConnectionHandle {
         }
         sql.forEach(gate::inspect);
         List<BoundLease> leases = ThreadLeases.fencedBy(fence);
-        gate.waits().hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
+        gate.pendingCalls().hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
         return StatementCancel.<@Nullable Object>atLoss(
                 leases,
                 session,
@@ -42,7 +42,7 @@ final class WorkConnection extends ConnectionHandle {
                     Gate.Request request = gate.admit(null);
                     try {
                         return threadWait.<@Nullable Object>during(() -> {
-                            threadWait.watch(gate.waits());
+                            threadWait.countIn(gate.pendingCalls());
                             return call.run();
                         });
                     } finally {
@@ -93,14 +93,14 @@ final class WorkConnection extends ConnectionHandle {
         ThreadWait own = new ThreadWait();
         return own.<@Nullable Object>during(() -> {
             if (!gate.isRevoked()) {
-                own.watch(gate.waits());
+                own.countIn(gate.pendingCalls());
             }
             return super.closing(call);
         });
     }
 
     @Override
-    boolean watchesResults() {
+    boolean wrapsResults() {
         return true;
     }
 }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.jdbc.PoolOfOne.Kind;
 import io.reactivelock.fencing.r2dbc.GuardDatabase;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
-import io.reactivelock.sql.internal.OutsidePool;
+import io.reactivelock.sql.internal.pools.OutsidePool;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.jdbc.PoolOfOne.Kind;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
-import io.reactivelock.sql.internal.JdbcConnections;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.sql.Connection;

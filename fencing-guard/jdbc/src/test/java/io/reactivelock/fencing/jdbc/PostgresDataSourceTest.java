@@ -149,7 +149,7 @@ class PostgresDataSourceTest extends DataSourceContract {
         assertThat(amount()).isEqualTo(7);
     }
 
-    /** The session waits for a lock, so the watch sees it at work, and only the reply timeout can end the wait. */
+    /** The session waits for a lock, so the detector sees it at work, and only the reply timeout can end the wait. */
     @Test
     void freesTheCallersThreadAtTheReplyTimeout() throws SQLException { // G13
         guard.advance(resource, Database.token(1)).block(PATIENCE);

@@ -9,7 +9,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import io.reactivelock.testservers.MySqlExtension;
 import java.lang.reflect.Field;
 import java.time.Duration;

@@ -7,6 +7,10 @@ import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.SqlSession;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import java.util.Map;
@@ -33,7 +37,7 @@ import reactor.util.context.Context;
  * -----------------------  --------------------------------------------  ------------------------------------------
  * sends in auto-commit     beforeAlone, sends, and after                 rolls back the hidden transaction
  * begins                   begin, or open ahead of the first statement   dooms the transaction
- * sends in a transaction   before, sends, and after if it is watched     dooms it: later statements get that error
+ * sends in a transaction   before, sends, and after if it needs that     dooms it: later statements get that error
  * commits                  commit                                        rolls back
  * rolls back or closes     rollBack                                      makes the connection unusable
  * }</pre>
@@ -99,7 +103,7 @@ public final class ApplicationTransaction<C> {
 
     /** Returns a gate for the requests of one statement, so that {@link #after} can wait for exactly those. */
     public Gate newGate(UserStatement statement) {
-        Gate created = new Gate(what, link.session(), link.waits(), false);
+        Gate created = new Gate(what, link.session(), link.pendingCalls(), false);
         created.explainWith(error -> explain(statement, error));
         return created;
     }
@@ -119,7 +123,7 @@ public final class ApplicationTransaction<C> {
     }
 
     public boolean isUnusable() {
-        return link.isUnusable() || link.waits().isGivenUp();
+        return link.isUnusable() || link.pendingCalls().isGivenUp();
     }
 
     /** Notes that the session could not be restored, so that the guard sends nothing more. */
@@ -188,7 +192,7 @@ public final class ApplicationTransaction<C> {
 
     /** Runs the application's begin. A refusal surfaces at the first statement, where frameworks do not wrap it. */
     public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
-        return own(Mono.defer(() -> entries.begin(link.waits().during(ofDriver), beginning)))
+        return own(Mono.defer(() -> entries.begin(link.pendingCalls().during(ofDriver), beginning)))
                 .onErrorResume(FencingException.class, refusal -> Mono.fromRunnable(() -> gate.doom(refusal)))
                 .doOnSuccess(begun -> lastUse = now());
     }
@@ -253,8 +257,8 @@ public final class ApplicationTransaction<C> {
     }
 
     /** Tells whether {@link #after} must follow a statement. */
-    public boolean watches(UserStatement statement, boolean isAlone) {
-        return isAlone ? !statement.isPlain() && !isMaintenance(statement) : entries.watches(statement);
+    public boolean needsStepAfter(UserStatement statement, boolean isAlone) {
+        return isAlone ? !statement.isPlain() && !isMaintenance(statement) : entries.needsStepAfter(statement);
     }
 
     /**
@@ -296,7 +300,7 @@ public final class ApplicationTransaction<C> {
                 .onErrorComplete();
     }
 
-    /** Follows a watched statement, and emits whether the application has an open transaction afterwards. */
+    /** Takes the step after a statement, and emits whether the application has an open transaction afterwards. */
     public Mono<Boolean> after(UserStatement statement, boolean hasFailed) {
         if (link.isUnusable()) {
             return Mono.just(false);
@@ -332,7 +336,7 @@ public final class ApplicationTransaction<C> {
                     Mono<Void> healthy = OptionalSteps.then(gate.closeNow(), this::doom);
                     Mono<Void> connected = OptionalSteps.then(healthy, this::requireSession);
                     return OptionalSteps.then(
-                            connected, () -> entries.commit(link.waits().during(ofDriver)));
+                            connected, () -> entries.commit(link.pendingCalls().during(ofDriver)));
                 })
                 .onErrorResume(error -> rollBack(rollbackOfDriver)
                         .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : compare(link)))
@@ -352,8 +356,8 @@ public final class ApplicationTransaction<C> {
         }
         // A slow statement is no silence, and a test after each would add to the load of a slow server. Under an ended
         // lease, its time may have been a pause of this process instead.
-        boolean isTrusted =
-                now() - lastUse < TRUSTED_MILLIS || (link.waits().hasMovedWithin(TRUSTED_MILLIS) && !chain.hasEnded());
+        boolean isTrusted = now() - lastUse < TRUSTED_MILLIS
+                || (link.pendingCalls().hasMovedWithin(TRUSTED_MILLIS) && !chain.hasEnded());
         Mono<Boolean> isConnected = isTrusted
                 ? link.session().isConnected()
                 : link.send("SELECT 1").thenReturn(true).onErrorResume(e -> Mono.just(!link.isUnusable()));
@@ -412,7 +416,7 @@ public final class ApplicationTransaction<C> {
      * wait is limited, and without an answer the caller reports the lost connection.
      */
     private Mono<StaleTokenException> findSuccessor() {
-        if (link.waits().isGivenUp()) {
+        if (link.pendingCalls().isGivenUp()) {
             return Mono.empty();
         }
         return own(link.beside()
@@ -459,7 +463,7 @@ public final class ApplicationTransaction<C> {
         return link.limit(gate.close())
                 .then(Mono.defer(() -> link.isUnusable()
                         ? Mono.empty()
-                        : link.limit(entries.rollBack(link.waits().during(ofDriver)))))
+                        : link.limit(entries.rollBack(link.pendingCalls().during(ofDriver)))))
                 .doOnError(e -> link.markUnusable())
                 // The server has rolled back with the session, and Spring would report this error instead of the cause.
                 .onErrorComplete(runner.dialect()::isLost);

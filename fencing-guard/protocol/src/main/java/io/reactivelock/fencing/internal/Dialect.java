@@ -1,5 +1,9 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.fencing.internal.liveness.SessionInspector;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +36,7 @@ public interface Dialect {
      */
     Mono<Void> interrupt(Link<?> link, boolean isLast);
 
-    Lookout lookout();
+    SessionInspector inspector();
 
     /** Tells whether a statement found a transaction that the guard did not begin. */
     boolean isForeignTransaction(Throwable error);

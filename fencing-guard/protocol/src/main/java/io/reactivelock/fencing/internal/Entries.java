@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import java.util.SortedMap;
 import java.util.function.UnaryOperator;
@@ -69,7 +70,7 @@ public interface Entries {
     boolean mayCommit(UserStatement statement);
 
     /** Tells whether {@link #after} must follow a statement inside a transaction. */
-    boolean watches(UserStatement statement);
+    boolean needsStepAfter(UserStatement statement);
 
     /** Decides the step after a statement. */
     Mono<Sequel> after(UserStatement statement, boolean hasFailed);

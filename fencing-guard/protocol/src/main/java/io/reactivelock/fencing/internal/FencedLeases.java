@@ -134,7 +134,7 @@ public final class FencedLeases<C> {
 
         /** Fails a request for a connection at the silence limit. */
         public <T> Mono<T> limit(Mono<T> borrow) {
-            return guard.runner().watch().limit(borrow);
+            return guard.runner().detector().limit(borrow);
         }
 
         /** Tells whether one of the leases was released or lost. */

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.fencing.internal.session.SqlSession;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;

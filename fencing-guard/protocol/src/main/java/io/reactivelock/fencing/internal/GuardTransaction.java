@@ -3,6 +3,9 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -186,7 +189,7 @@ public final class GuardTransaction<C> {
 
     /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
     <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
-        Gate gate = new Gate(form.what(), link.session(), link.waits(), true);
+        Gate gate = new Gate(form.what(), link.session(), link.pendingCalls(), true);
         this.gate = gate;
         if (refusesEndings) {
             gate.refuseTexts(dialect::endsTransaction);
@@ -235,7 +238,7 @@ public final class GuardTransaction<C> {
      */
     private Mono<?> commit() {
         Mono<Boolean> isConnected =
-                interrupts.end().then(link.waits().during(link.session().isConnected()));
+                interrupts.end().then(link.pendingCalls().during(link.session().isConnected()));
         return isConnected.flatMap(connected -> {
             if (link.isCancelled()) {
                 return link.unlessCancelled(Mono.never());

@@ -2,6 +2,9 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.HolderSilence;
 import io.reactivelock.sql.internal.ReplyTimeouts;

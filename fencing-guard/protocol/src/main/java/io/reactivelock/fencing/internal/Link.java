@@ -1,5 +1,9 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.fencing.internal.session.PendingCalls;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.sql.internal.Borrowed;
 import io.reactivelock.sql.internal.Lender;
@@ -22,7 +26,7 @@ public final class Link<C> extends Borrowed {
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
-    private final Waits waits;
+    private final PendingCalls pendingCalls;
     private volatile @Nullable String schema;
     private volatile boolean lacksGuard;
     private volatile @Nullable String pinnedSession;
@@ -38,11 +42,11 @@ public final class Link<C> extends Borrowed {
 
     /** Creates a link that only the timeouts limit. */
     Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts) {
-        this(session, dialect, timeouts, Waits.unwatched());
+        this(session, dialect, timeouts, PendingCalls.unmonitored());
     }
 
-    Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts, Waits waits) {
-        this.waits = waits;
+    Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts, PendingCalls pendingCalls) {
+        this.pendingCalls = pendingCalls;
         this.session = session;
         this.dialect = dialect;
         this.timeouts = timeouts;
@@ -68,11 +72,11 @@ public final class Link<C> extends Borrowed {
     /** No rollback may follow a cut. Vert.x 4 would never answer one that it gets while the connection closes. */
     @Override
     public boolean isUnusable() {
-        return super.isUnusable() || waits.isGivenUp();
+        return super.isUnusable() || pendingCalls.isGivenUp();
     }
 
-    Waits waits() {
-        return waits;
+    PendingCalls pendingCalls() {
+        return pendingCalls;
     }
 
     public Mono<Reply> send(Sql statement) {
@@ -89,7 +93,8 @@ public final class Link<C> extends Borrowed {
     }
 
     private Mono<Reply> request(Sql statement) {
-        return waits.during(Mono.defer(() -> {
+        return pendingCalls
+                .during(Mono.defer(() -> {
                     String known = schema;
                     return session.send(dialect.forDriver(
                             known == null
@@ -123,7 +128,7 @@ public final class Link<C> extends Borrowed {
     }
 
     public Mono<Reply> sendAll(List<String> statements) {
-        return limit(waits.during(session.sendAll(statements)));
+        return limit(pendingCalls.during(session.sendAll(statements)));
     }
 
     /** Sends a call that replies with one row. A reply without its row confirms nothing, so it counts as lost. */
@@ -167,7 +172,7 @@ public final class Link<C> extends Borrowed {
      * silence it does not, because each repeat could make the caller wait as long again. (A13)
      */
     boolean isToRepeat() {
-        return isRepeatable && isLost && !isSilent && !waits.isGivenUp() && !isCancelled();
+        return isRepeatable && isLost && !isSilent && !pendingCalls.isGivenUp() && !isCancelled();
     }
 
     /** Notes that the commit is on its way, so that a dialect can keep interrupts away from it. */

@@ -1,6 +1,8 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 

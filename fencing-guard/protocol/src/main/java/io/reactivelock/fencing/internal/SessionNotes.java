@@ -1,5 +1,8 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.fencing.internal.session.PendingCalls;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,19 +11,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SessionNotes {
     private volatile @Nullable String schema;
-    private volatile @Nullable Waits waits;
+    private volatile @Nullable PendingCalls pendingCalls;
     private volatile boolean mayHaveLeftSchema;
     private volatile boolean hasPendingMode;
     private volatile boolean hasLostCounts;
     private volatile boolean isExposed;
 
-    /** Returns the waits that all transactions of the connection share, or null before its first call under a lease. */
-    public @Nullable Waits waits() {
-        return waits;
+    /** Returns the pending calls of all transactions of the connection, or null before its first call under a lease. */
+    public @Nullable PendingCalls pendingCalls() {
+        return pendingCalls;
     }
 
-    public Waits keep(Waits created) {
-        waits = created;
+    public PendingCalls keep(PendingCalls created) {
+        pendingCalls = created;
         return created;
     }
 

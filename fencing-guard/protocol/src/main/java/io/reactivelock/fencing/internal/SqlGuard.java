@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.TextCache;

@@ -1,6 +1,8 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.liveness.ProbeSource;
+import io.reactivelock.fencing.internal.session.SqlSession;
 import java.util.List;
 import reactor.core.publisher.Mono;
 

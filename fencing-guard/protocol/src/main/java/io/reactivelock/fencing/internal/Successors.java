@@ -6,6 +6,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.util.SortedMap;
 import java.util.function.Function;

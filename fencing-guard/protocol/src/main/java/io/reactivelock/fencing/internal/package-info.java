@@ -16,8 +16,10 @@
  * the SQL. Such a transaction <em>enters</em> its resources: it marks its session, so that the next holder can find and
  * end it.
  *
- * <p>Both paths send the guard's statements through a {@code Link}. A user's statement has no timeout, so {@code Watch}
- * finds the connections that have died in silence. Labels such as E5 name the rules in {@code docs/spec.md}.
+ * <p>Both paths send the guard's statements through a {@code Link}. A user's statement has no timeout, so the package
+ * {@code liveness} finds the connections that have died in silence. It imports only {@code session}, which has one
+ * connection of any driver. That package and {@code text}, which reads an application's SQL, import nothing else of the
+ * protocol. Labels such as E5 name the rules in {@code docs/spec.md}.
  */
 @NullMarked
 package io.reactivelock.fencing.internal;

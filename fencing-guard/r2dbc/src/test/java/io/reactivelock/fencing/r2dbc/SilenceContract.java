@@ -33,7 +33,7 @@ public abstract class SilenceContract<D extends GuardDatabase> extends GuardCont
 
     static final FencingGuardOptions SHORT_LIMIT = PATIENT.silenceLimit(Duration.ofSeconds(5));
 
-    /** The shortest limit within which the watch asks the server again. */
+    /** The shortest limit within which the detector asks the server again. */
     private static final int ASKING_SECONDS = 15;
 
     private TcpProxy proxy;

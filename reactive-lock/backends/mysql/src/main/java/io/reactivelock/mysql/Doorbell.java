@@ -11,7 +11,7 @@ import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BackendTimes;
 import io.reactivelock.sql.internal.MySqlFailure;
-import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

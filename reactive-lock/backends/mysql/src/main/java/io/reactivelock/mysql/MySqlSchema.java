@@ -4,8 +4,8 @@ import static io.reactivelock.sql.internal.BackendCall.NO_LOCK;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.sql.internal.MySqlFailure;
-import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.SqlValues;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;

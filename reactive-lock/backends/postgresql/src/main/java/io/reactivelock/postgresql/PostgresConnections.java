@@ -3,7 +3,7 @@ package io.reactivelock.postgresql;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.sql.internal.BackendConnections;
-import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
 

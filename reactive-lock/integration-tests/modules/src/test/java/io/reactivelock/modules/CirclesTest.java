@@ -4,6 +4,9 @@ import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -59,6 +62,29 @@ class CirclesTest {
         assertThat(Circles.of(PublishedJars.classesOf("fencing-guard-protocol")))
                 .isNotEmpty()
                 .allSatisfy(cycle -> assertThat(cycle).hasSizeLessThanOrEqualTo(11));
+    }
+
+    @Test
+    void thePackagesOfTheProtocolImportInOneDirection() {
+        assertThat(importsBetweenPackages(PublishedJars.classesOf("fencing-guard-protocol")))
+                .isEqualTo(Map.of(
+                        "liveness", Set.of("session"),
+                        "internal", Set.of("liveness", "session", "text"),
+                        "mysql", Set.of("internal", "liveness", "session", "text"),
+                        "postgresql", Set.of("internal", "liveness", "session", "text")));
+    }
+
+    /** Names each package by its last word, and omits those that import no other one. */
+    private static Map<String, Set<String>> importsBetweenPackages(JavaClasses classes) {
+        return classes.stream()
+                .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                .filter(need -> classes.contain(need.getTargetClass().getName()))
+                .filter(need -> !need.getOriginClass()
+                        .getPackageName()
+                        .equals(need.getTargetClass().getPackageName()))
+                .collect(groupingBy(
+                        need -> need.getOriginClass().getPackage().getRelativeName(),
+                        mapping(need -> need.getTargetClass().getPackage().getRelativeName(), toSet())));
     }
 
     /** Such an interface would hide a cycle from the test above. */

@@ -46,6 +46,14 @@ class HouseRulesTest {
     private static final String TEST_KIT = "io.reactivelock.testkit";
     private static final String TEST_SERVERS = "io.reactivelock.testservers";
 
+    /** The packages of the guard's protocol, without its dialects. */
+    private static final String[] RULES = {
+        "io.reactivelock.fencing.internal",
+        "io.reactivelock.fencing.internal.liveness",
+        "io.reactivelock.fencing.internal.session",
+        "io.reactivelock.fencing.internal.text"
+    };
+
     private static final Set<String> BLOCKS_OR_READS_A_CLOCK = Set.of(
             "block",
             "blockFirst",
@@ -211,14 +219,14 @@ class HouseRulesTest {
                 "io.reactivelock",
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.postgresql..");
-        protocolNeedsOnly("io.reactivelock.fencing.internal");
+        Stream.of(RULES).forEach(HouseRulesTest::protocolNeedsOnly);
         protocolNeedsOnly("io.reactivelock.fencing.internal.postgresql", "io.reactivelock.fencing.postgresql.internal");
         protocolNeedsOnly("io.reactivelock.fencing.internal.mysql", "io.reactivelock.fencing.mysql.internal");
         needsOnly(
                 in("io.reactivelock.fencing.r2dbc.."),
                 "io.reactivelock",
                 "io.reactivelock.fencing..",
-                "io.reactivelock.sql.internal",
+                "io.reactivelock.sql.internal..",
                 "io.r2dbc.spi",
                 "io.r2dbc.postgresql.api", // the SPI cannot cancel a statement
                 "io.netty.util", // each driver frees a row's buffer, unless the guard retains it until its commit
@@ -230,7 +238,7 @@ class HouseRulesTest {
     @DisplayName("name no database in the rules of the guard's protocol")
     void protocolRulesNameNoDatabase() {
         String database = "(?i).*(postgres|mysql|mariadb)[^.]*";
-        JavaClasses rules = in("io.reactivelock.fencing.internal");
+        JavaClasses rules = in(RULES);
         noClasses().should().dependOnClassesThat().haveNameMatching(database).check(rules);
         noMembers().should().haveNameMatching(database).check(rules);
     }
@@ -318,12 +326,12 @@ class HouseRulesTest {
                 own,
                 "io.reactivelock",
                 "io.reactivelock.fencing",
-                "io.reactivelock.fencing.internal",
                 "io.reactivelock.fencing.postgresql",
-                "io.reactivelock.sql.internal",
+                "io.reactivelock.sql.internal..",
                 "reactor..",
                 "org.reactivestreams..");
-        needsOnly(in(own), Stream.concat(shared, Stream.of(further)).toArray(String[]::new));
+        Stream<String> ofProtocol = Stream.concat(Stream.of(RULES), Stream.of(further));
+        needsOnly(in(own), Stream.concat(shared, ofProtocol).toArray(String[]::new));
     }
 
     private static void needsNone(JavaClasses classes, String... packages) {

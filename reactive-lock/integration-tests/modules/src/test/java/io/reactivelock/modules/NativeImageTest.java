@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class NativeImageTest {
     /** The base class of handles, whose {@code HandleType} creates the proxy of each subclass. */
-    private static final String HANDLE = "io.reactivelock.fencing.internal.Handle";
+    private static final String HANDLE = "io.reactivelock.fencing.internal.session.Handle";
 
     @Test
     @DisplayName("each jar that creates a proxy has metadata for native images")

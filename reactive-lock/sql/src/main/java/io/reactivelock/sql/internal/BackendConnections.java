@@ -3,6 +3,8 @@ package io.reactivelock.sql.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Result;
+import io.reactivelock.sql.internal.drivers.LostPackets;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,8 @@
 package io.reactivelock.sql.internal;
 
 import io.r2dbc.spi.Connection;
+import io.reactivelock.sql.internal.drivers.MySqlDrivers;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Signal;
 import reactor.util.context.Context;

@@ -2,6 +2,7 @@ package io.reactivelock.sql.internal;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
 

@@ -3,6 +3,8 @@ package io.reactivelock.sql.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ValidationDepth;
+import io.reactivelock.sql.internal.drivers.MySqlDrivers;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;

@@ -166,7 +166,7 @@ public class Lender<B extends Borrowed> {
         }
 
         @Override
-        void expired() {
+        protected void expired() {
             refused(null);
             B silent = borrowed;
             if (abort == null || silent == null) {

@@ -81,7 +81,7 @@ final class ReplyLimit<T> extends MonoOperator<T, T> {
         }
 
         @Override
-        void expired() {
+        protected void expired() {
             source.cancel();
             actual.onError(timeouts.timeout());
         }

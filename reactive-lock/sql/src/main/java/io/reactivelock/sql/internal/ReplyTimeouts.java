@@ -24,7 +24,7 @@ public final class ReplyTimeouts {
     /** The sentinel of the circular list. This object's monitor guards the fields of all waits. */
     private final Wait ends = new Wait() {
         @Override
-        void expired() {}
+        protected void expired() {}
     };
 
     private boolean armed;
@@ -54,7 +54,7 @@ public final class ReplyTimeouts {
         Disposable.Swap started = Disposables.swap();
         Wait wait = new Wait() {
             @Override
-            void expired() {
+            protected void expired() {
                 started.replace(start.get());
             }
         };
@@ -72,14 +72,14 @@ public final class ReplyTimeouts {
     }
 
     /** Begins a wait, unless it has already ended. */
-    void begin(Wait wait) {
+    public void begin(Wait wait) {
         if (append(wait, now() + length.toNanos())) {
             arm(length.toNanos());
         }
     }
 
     /** Ends a wait, and returns whether this call ended it. The deadline competes with all other callers. */
-    synchronized boolean end(Wait wait) {
+    public synchronized boolean end(Wait wait) {
         boolean first = !wait.ended;
         wait.ended = true;
         wait.unlink();
@@ -141,14 +141,14 @@ public final class ReplyTimeouts {
     }
 
     /** A node of the list. A wait outside the list links to itself. */
-    abstract static class Wait {
+    public abstract static class Wait {
         private Wait previous = this;
         private Wait next = this;
         private long due;
         private boolean ended;
 
         /** Runs at the deadline, unless the wait has ended before. */
-        abstract void expired();
+        protected abstract void expired();
 
         private void linkBetween(Wait before, Wait after) {
             previous = before;

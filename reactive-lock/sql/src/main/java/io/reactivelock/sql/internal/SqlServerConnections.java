@@ -6,6 +6,7 @@ import io.r2dbc.spi.R2dbcTimeoutException;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

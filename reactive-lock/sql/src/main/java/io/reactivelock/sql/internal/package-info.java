@@ -1,4 +1,8 @@
-/** Connection handling that the SQL backends and guards share. This package is not API: it changes without notice. */
+/**
+ * Connection handling that the SQL backends and guards share: loans, reply timeouts and the reading of errors. The
+ * package {@code pools} knows the JDBC pools, and {@code drivers} the parts of drivers that have no standard method.
+ * This package is not API: it changes without notice.
+ */
 @NullMarked
 package io.reactivelock.sql.internal;
 

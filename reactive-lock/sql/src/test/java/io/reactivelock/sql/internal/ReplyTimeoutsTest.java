@@ -65,7 +65,7 @@ class ReplyTimeoutsTest {
         Sinks.Empty<Void> expiry = Sinks.empty();
         timeouts.begin(new ReplyTimeouts.Wait() {
             @Override
-            void expired() {
+            protected void expired() {
                 expiry.tryEmitEmpty();
                 throw new IllegalStateException("as planned");
             }

@@ -3,6 +3,7 @@ package io.reactivelock.sql.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;

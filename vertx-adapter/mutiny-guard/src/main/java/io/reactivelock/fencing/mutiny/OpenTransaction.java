@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.mutiny;
 
-import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.Handle;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.Handle;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Transaction;
 import java.lang.reflect.Method;

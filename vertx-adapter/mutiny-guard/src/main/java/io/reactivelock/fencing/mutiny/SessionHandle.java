@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.mutiny;
 
-import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.Handle;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.Handle;
 import io.smallrye.mutiny.Uni;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

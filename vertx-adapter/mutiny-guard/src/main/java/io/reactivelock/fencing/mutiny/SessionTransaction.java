@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.mutiny;
 
-import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.mutiny.internal.Contexts;
 import io.reactivelock.pgguard.internal.ClientHandle;

@@ -1,10 +1,10 @@
 package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.Handle;
-import io.reactivelock.fencing.internal.HandleType;
-import io.reactivelock.fencing.internal.Waits;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.Handle;
+import io.reactivelock.fencing.internal.session.HandleType;
+import io.reactivelock.fencing.internal.session.PendingCalls;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -66,7 +66,7 @@ public final class ClientHandle extends Handle {
         }
         Gate.Request request;
         try {
-            request = gate.admit(null).watched(Waits.FOR_SERVER);
+            request = gate.admit(null).countedAs(PendingCalls.FOR_SERVER);
         } catch (FencingGuardException refusal) {
             return Future.failedFuture(refusal);
         }

@@ -1,11 +1,11 @@
 package io.reactivelock.pgguard.internal;
 
-import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.Reply;
-import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.SqlSession;
-import io.reactivelock.sql.internal.NettyWire;
-import io.reactivelock.sql.internal.Wire;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.session.SqlSession;
+import io.reactivelock.sql.internal.drivers.NettyWire;
+import io.reactivelock.sql.internal.drivers.Wire;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

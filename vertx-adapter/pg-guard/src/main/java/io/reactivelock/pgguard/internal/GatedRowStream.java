@@ -1,7 +1,7 @@
 package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.Gate;
+import io.reactivelock.fencing.internal.session.Gate;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -43,7 +43,7 @@ final class GatedRowStream<T> implements RowStream<T> {
             close();
         } else if (reading.get() == null) {
             try {
-                reading.set(gate.admit(null).watched(() -> demand.get() > 0));
+                reading.set(gate.admit(null).countedAs(() -> demand.get() > 0));
             } catch (FencingGuardException refused) {
                 refusal = refused;
                 return exceptionHandler(onError);

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
-import io.reactivelock.fencing.internal.SqlSession;
+import io.reactivelock.fencing.internal.session.SqlSession;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.session.Reply;
 import reactor.core.publisher.Mono;
 
 /**

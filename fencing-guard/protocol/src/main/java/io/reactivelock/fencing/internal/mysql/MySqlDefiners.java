@@ -5,7 +5,7 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import java.util.List;
 import java.util.Objects;

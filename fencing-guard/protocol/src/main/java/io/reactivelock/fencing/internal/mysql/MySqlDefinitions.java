@@ -4,8 +4,8 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Reply;
-import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.mysql.internal.MySqlSchema;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;

@@ -5,7 +5,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.session.Reply;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

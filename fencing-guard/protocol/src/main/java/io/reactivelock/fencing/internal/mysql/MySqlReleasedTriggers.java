@@ -2,9 +2,9 @@ package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Reply;
-import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;

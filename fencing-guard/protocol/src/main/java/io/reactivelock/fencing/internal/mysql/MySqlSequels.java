@@ -4,9 +4,9 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Entries.Sequel;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.UserStatement;
 import io.reactivelock.fencing.internal.mysql.MySqlEntryCalls.Left;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 

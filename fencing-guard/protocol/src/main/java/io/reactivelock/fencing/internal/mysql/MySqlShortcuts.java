@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.mysql.internal.MySqlSchema;
 import java.util.Collection;
 import java.util.function.Supplier;

@@ -1,15 +1,15 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import static io.reactivelock.fencing.internal.StatementKind.BEGIN;
-import static io.reactivelock.fencing.internal.StatementKind.COMMIT;
-import static io.reactivelock.fencing.internal.StatementKind.PROCEDURE;
-import static io.reactivelock.fencing.internal.StatementKind.ROLLBACK;
-import static io.reactivelock.fencing.internal.StatementKind.SETTING;
-import static io.reactivelock.fencing.internal.StatementKind.UNCHECKABLE;
+import static io.reactivelock.fencing.internal.text.StatementKind.BEGIN;
+import static io.reactivelock.fencing.internal.text.StatementKind.COMMIT;
+import static io.reactivelock.fencing.internal.text.StatementKind.PROCEDURE;
+import static io.reactivelock.fencing.internal.text.StatementKind.ROLLBACK;
+import static io.reactivelock.fencing.internal.text.StatementKind.SETTING;
+import static io.reactivelock.fencing.internal.text.StatementKind.UNCHECKABLE;
 
-import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.StatementText;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.StatementText;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

@@ -9,14 +9,14 @@ import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Lookout;
 import io.reactivelock.fencing.internal.Operations;
-import io.reactivelock.fencing.internal.Reply;
-import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlPool;
-import io.reactivelock.fencing.internal.SqlSession;
-import io.reactivelock.fencing.internal.StatementText;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.liveness.SessionInspector;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.session.SqlSession;
+import io.reactivelock.fencing.internal.text.StatementText;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -183,8 +183,8 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Lookout lookout() {
-        return PostgresLookout.INSTANCE;
+    public SessionInspector inspector() {
+        return PostgresInspector.INSTANCE;
     }
 
     /** PostgreSQL answers a second BEGIN with a warning and not an error, so {@link #begin} looks for that instead. */

@@ -7,12 +7,12 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Beginning;
 import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Reply;
 import io.reactivelock.fencing.internal.SessionNotes;
-import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.SqlSession;
-import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.session.SqlSession;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
@@ -265,7 +265,7 @@ final class PostgresEntries implements Entries {
     }
 
     @Override
-    public boolean watches(UserStatement statement) {
+    public boolean needsStepAfter(UserStatement statement) {
         return statement.ends();
     }
 

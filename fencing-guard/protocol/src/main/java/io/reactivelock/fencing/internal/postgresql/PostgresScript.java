@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.session.Sql;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,9 +1,9 @@
 package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Sql;
 import io.reactivelock.fencing.internal.SqlPool;
-import io.reactivelock.fencing.internal.SqlSession.Binding;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.session.SqlSession.Binding;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import java.util.Set;
 import reactor.util.Loggers;

@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Reply;
+import io.reactivelock.fencing.internal.session.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

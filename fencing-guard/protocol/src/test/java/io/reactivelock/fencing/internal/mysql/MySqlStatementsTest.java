@@ -2,9 +2,9 @@ package io.reactivelock.fencing.internal.mysql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.StatementText;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.StatementText;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.session.Sql;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

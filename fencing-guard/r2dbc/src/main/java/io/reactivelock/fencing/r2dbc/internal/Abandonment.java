@@ -31,7 +31,7 @@ final class Abandonment {
     }
 
     /** Subscribes to the close once the leases have ended, and the connection has not been used for a while. */
-    void watch(
+    void track(
             ReplyTimeouts firstLook,
             String lock,
             BooleanSupplier isBusy,

@@ -14,8 +14,8 @@ package io.reactivelock.fencing.r2dbc.internal;
  *         auto-commit is turned off, on MySQL          a begun transaction  TURNED_MANUAL
  *         auto-commit is turned on                     TURNED_MANUAL        IN_MANUAL_MODE
  *         the transaction ends                         any                  NO
- * step    a watched request starts in auto-commit      NONE                 HIDDEN_TRANSACTION
- *         a watched request starts in a transaction    NONE                 OPEN_TRANSACTION
+ * step    a request needs a step after, in auto-commit NONE                 HIDDEN_TRANSACTION
+ *         the same in a transaction                    NONE                 OPEN_TRANSACTION
  *         the guard's step after it has ended          any                  NONE
  * health  a transaction ends whose entry has failed    GOOD                 SUSPECT
  *         the connection is lost, or was not restored  any                  BROKEN
@@ -127,7 +127,7 @@ final class ConnectionState {
         }
     }
 
-    void onWatched(boolean isAlone) {
+    void onSendWithStepAfter(boolean isAlone) {
         step = isAlone ? Step.HIDDEN_TRANSACTION : Step.OPEN_TRANSACTION;
     }
 

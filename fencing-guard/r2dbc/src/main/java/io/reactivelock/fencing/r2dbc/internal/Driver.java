@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
-import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 
 /** The drivers, which differ in how they run a series and report a result. R2DBC leaves both open. */
 enum Driver {

@@ -4,9 +4,9 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Parameters;
 import io.r2dbc.spi.R2dbcType;
 import io.r2dbc.spi.Statement;
-import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.shared.internal.TextCache;
-import io.reactivelock.sql.internal.PooledConnections;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.Objects;
 import java.util.regex.Pattern;
 

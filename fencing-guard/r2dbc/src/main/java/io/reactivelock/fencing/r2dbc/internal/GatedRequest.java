@@ -2,8 +2,8 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.Waits;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.PendingCalls;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +44,7 @@ final class GatedRequest extends Flux<Object> {
             return;
         }
         Passage passage = new Passage(actual, request);
-        request.watched(passage);
+        request.countedAs(passage);
         actual.onSubscribe(passage);
         if (handle.mayReadAhead()) {
             request.whenAwaited(passage::readAhead);
@@ -56,7 +56,8 @@ final class GatedRequest extends Flux<Object> {
         }
     }
 
-    private final class Passage extends Operators.DeferredSubscription implements CoreSubscriber<Object>, Waits.Wait {
+    private final class Passage extends Operators.DeferredSubscription
+            implements CoreSubscriber<Object>, PendingCalls.Call {
         private final CoreSubscriber<? super Object> actual;
         private final Gate.Request request;
         private final AtomicBoolean hasEnded = new AtomicBoolean();
@@ -90,7 +91,7 @@ final class GatedRequest extends Flux<Object> {
 
         void readAhead() {
             backlog = new Backlog(() -> isWithdrawn || demand.get() > 0, this::emit);
-            super.request(WatchedRequest.HELD_BACK);
+            super.request(RequestWithStepAfter.HELD_BACK);
         }
 
         private void drainBacklog() {

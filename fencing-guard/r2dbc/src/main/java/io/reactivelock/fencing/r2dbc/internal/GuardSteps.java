@@ -2,16 +2,16 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
-import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.SessionNotes;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
 
 /**
- * The guard's steps around one run of a watched statement, which has its turn.
+ * The guard's steps around one run of a statement that needs a step after it, and has its turn.
  *
  * @param transaction the open transaction, or in auto-commit one for this statement alone
  * @param failIfLost fails if a lease of the connection is lost
@@ -33,7 +33,7 @@ record GuardSteps(
      */
     Mono<Boolean> around(Function<Gate, Mono<Void>> body, BooleanSupplier isCancelled) {
         Gate gate = transaction.newGate(statement);
-        state.onWatched(isAlone);
+        state.onSendWithStepAfter(isAlone);
         Mono<Void> after = gate.close()
                 .then(Mono.defer(() -> isCancelled.getAsBoolean() ? unlessLost() : Mono.empty()))
                 .then(Mono.defer(() -> transaction.after(statement, gate.hasFailedRequest())))

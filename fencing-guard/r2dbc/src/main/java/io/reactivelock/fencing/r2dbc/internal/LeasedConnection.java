@@ -8,19 +8,19 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
-import io.reactivelock.fencing.internal.Gate;
 import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.SessionNotes;
-import io.reactivelock.fencing.internal.Sql;
-import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Begun;
 import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Health;
 import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Step;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcHandle.Origin;
-import io.reactivelock.sql.internal.PooledConnections;
 import io.reactivelock.sql.internal.ReplyTimeouts;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -75,7 +75,7 @@ final class LeasedConnection {
         this.state = new ConnectionState(
                 session().pool().isMySql() && !PooledConnections.bare(real).isAutoCommit());
         if (firstLook != null) {
-            abandonment.watch(
+            abandonment.track(
                     firstLook,
                     chain.tokens().firstKey(),
                     () -> state.step() != Step.NONE || !gate().isIdle(),
@@ -235,10 +235,10 @@ final class LeasedConnection {
         UserStatement statement = request.statement();
         boolean isAlone = !isInTransaction();
         transaction.requireCheckable(statement, isAlone);
-        if (transaction.watches(statement, isAlone)) {
+        if (transaction.needsStepAfter(statement, isAlone)) {
             return turn.handOver(
                     request.parts().isEmpty()
-                            ? WatchedRequest.run(session(), turn, () -> steps(statement), request, isAlone)
+                            ? RequestWithStepAfter.run(session(), turn, () -> steps(statement), request, isAlone)
                             : Series.run(request.parts(), Driver.of(session()), turn, turns, this::send));
         }
         Flux<Object> gated = R2dbcHandle.gated(
@@ -452,7 +452,7 @@ final class LeasedConnection {
     }
 
     private <T> Mono<T> ofDriver(Publisher<T> request) {
-        return gate().waits().during(Mono.from(request));
+        return gate().pendingCalls().during(Mono.from(request));
     }
 
     private Mono<Void> commitOfDriver() {

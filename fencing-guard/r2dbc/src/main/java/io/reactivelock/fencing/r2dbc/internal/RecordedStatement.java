@@ -1,8 +1,8 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Statement;
-import io.reactivelock.fencing.internal.StatementKind;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.ArrayDeque;

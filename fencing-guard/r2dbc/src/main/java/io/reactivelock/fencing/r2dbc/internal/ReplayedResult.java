@@ -4,8 +4,8 @@ import io.netty.util.ReferenceCountUtil;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
-import io.reactivelock.fencing.internal.Gate;
-import io.reactivelock.fencing.internal.Handle;
+import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.Handle;
 import io.reactivelock.fencing.r2dbc.internal.HeldResult.Held;
 import java.lang.ref.Reference;
 import java.lang.reflect.Method;
@@ -29,7 +29,7 @@ final class ReplayedResult extends Handle {
     private final ReplayedResult first;
 
     private final @Nullable Predicate<Result.Segment> filter;
-    private final Runnable stopWatching;
+    private final Runnable stopTracking;
 
     private ReplayedResult(Object ofDriver, Gate gate, HeldResult result, Driver driver) {
         super(ofDriver, gate);
@@ -37,7 +37,7 @@ final class ReplayedResult extends Handle {
         this.driver = driver;
         this.first = this;
         this.filter = null;
-        this.stopWatching = result.hasRows() ? UnreadResults.watch(this, result) : () -> {};
+        this.stopTracking = result.hasRows() ? UnreadResults.track(this, result) : () -> {};
     }
 
     private ReplayedResult(ReplayedResult earlier, Predicate<Result.Segment> further) {
@@ -46,7 +46,7 @@ final class ReplayedResult extends Handle {
         this.driver = earlier.driver;
         this.first = earlier.first;
         this.filter = earlier.filter == null ? further : earlier.filter.and(further);
-        this.stopWatching = earlier.stopWatching;
+        this.stopTracking = earlier.stopTracking;
     }
 
     static Object of(Result ofDriver, Gate gate, HeldResult result, Driver driver) {
@@ -168,7 +168,7 @@ final class ReplayedResult extends Handle {
     private Flux<Held> segments() {
         return result.segments().doOnSubscribe(subscribed -> {
             try {
-                stopWatching.run();
+                stopTracking.run();
             } finally {
                 Reference.reachabilityFence(first);
             }

@@ -27,7 +27,7 @@ final class UnreadResults {
     }
 
     /** Discards a result after the collection of its handle, and returns the action that takes this back. */
-    static Runnable watch(Object handle, HeldResult result) {
+    static Runnable track(Object handle, HeldResult result) {
         for (Reference<?> gone = COLLECTED.poll(); gone != null; gone = COLLECTED.poll()) {
             if (gone instanceof Unread dropped && UNREAD.remove(dropped)) {
                 dropped.result.discard();

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Statement;
-import io.reactivelock.fencing.internal.UserStatement;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

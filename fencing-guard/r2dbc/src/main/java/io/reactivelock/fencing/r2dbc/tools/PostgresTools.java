@@ -3,7 +3,7 @@ package io.reactivelock.fencing.r2dbc.tools;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.Sql;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
 import java.util.Collection;
 import java.util.List;

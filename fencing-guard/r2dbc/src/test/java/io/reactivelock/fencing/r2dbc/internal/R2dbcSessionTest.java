@@ -8,7 +8,7 @@ import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.Database;
-import io.reactivelock.sql.internal.PostgresDrivers;
+import io.reactivelock.sql.internal.drivers.PostgresDrivers;
 import java.lang.reflect.Proxy;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;

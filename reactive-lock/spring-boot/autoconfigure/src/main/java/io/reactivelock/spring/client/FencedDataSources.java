@@ -7,7 +7,7 @@ import io.reactivelock.spring.internal.FencedPools;
 import io.reactivelock.spring.internal.Pool;
 import io.reactivelock.spring.internal.PoolProxies;
 import io.reactivelock.spring.internal.PoolState;
-import io.reactivelock.sql.internal.PlainSources;
+import io.reactivelock.sql.internal.pools.PlainSources;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;

@@ -2,7 +2,7 @@ package io.reactivelock.spring.idempotency;
 
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
-import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.text.StatementKind;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

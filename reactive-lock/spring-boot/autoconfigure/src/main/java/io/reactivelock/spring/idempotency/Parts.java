@@ -2,7 +2,7 @@ package io.reactivelock.spring.idempotency;
 
 import io.r2dbc.spi.Statement;
 import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.StatementKind;
+import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.idempotency.internal.Problem;
 import java.util.HashSet;
 import java.util.Set;

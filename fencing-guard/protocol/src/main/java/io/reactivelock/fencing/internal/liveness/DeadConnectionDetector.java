@@ -1,0 +1,208 @@
+package io.reactivelock.fencing.internal.liveness;
+
+import io.reactivelock.fencing.internal.session.CountedRequest;
+import io.reactivelock.fencing.internal.session.PendingCalls;
+import io.reactivelock.fencing.internal.session.PhysicalConnection;
+import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.sql.internal.Doubts;
+import io.reactivelock.sql.internal.drivers.LostPackets;
+import io.reactivelock.sql.internal.drivers.Wire;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Closes the connections of one pool that are proven dead, and those without a sign of life for the silence limit. Only
+ * TCP proves death. The server's answer can excuse a silent call, but never condemns it: bytes may be on their way to
+ * an idle session, and a missing one may be on another server. This class ends no session. Thread-safe. (G13)
+ *
+ * <pre>
+ * the evidence about a silent call                 the detector
+ * -----------------------------------------------  ---------------------------------------------------------
+ * none, after 5 s                                  turns TCP keep-alive on, until the silence ends
+ * the peer has not answered a probe or a repeat    tests the idle connections, which may be dead too (G14)
+ * the peer answers no keep-alive for 30 s          does nothing, because the operating system fails the call
+ * the peer acknowledges none of seven repeats      resets the socket
+ * the call moves, or its session works             starts the limit again
+ * anything else, also a question that fails        warns once after 60 s, and resets the socket at the limit
+ * the same, and the lease is lost                  resets the socket after 15 s
+ * </pre>
+ *
+ * <p>All times are ticks of a second, which do not pass while the process is paused.
+ */
+public final class DeadConnectionDetector {
+
+    private static final Logger LOG = Loggers.getLogger(DeadConnectionDetector.class);
+
+    /** The time without a sign of life after which the detector warns. */
+    private static final int TO_WARN = 60;
+
+    /** The time between two readings of the system's sockets, of which there can be many, while no packet is missed. */
+    private static final int TO_READ_AGAIN = 5;
+
+    private final Duration limit;
+    private final ServerQuestions questions;
+    private final Function<Collection<Wire>, Mono<LostPackets>> sockets;
+    private final Doubts doubts;
+    private final Set<PendingCalls> busy = ConcurrentHashMap.newKeySet();
+    private final Consumer<PendingCalls> onBusy = this::add;
+    private final Consumer<PendingCalls> onIdle = busy::remove;
+
+    /** Only a tick changes this map, and ticks follow each other. */
+    private final Map<PendingCalls, Silence> silences = new ConcurrentHashMap<>();
+
+    /** The scheduler of the next tick. A tick ends with its scheduler, which an application can replace. */
+    private final AtomicReference<@Nullable Scheduler> timer = new AtomicReference<>();
+
+    private final AtomicBoolean isReading = new AtomicBoolean();
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+
+    // Only a tick uses this
+    private int sinceReading = TO_READ_AGAIN;
+
+    /**
+     * @param limit the silence limit, or zero for none
+     * @param sockets asks the operating system about some sockets
+     */
+    public DeadConnectionDetector(
+            Duration limit,
+            ServerQuestions questions,
+            Function<Collection<Wire>, Mono<LostPackets>> sockets,
+            Doubts doubts) {
+        this.limit = limit;
+        this.questions = questions;
+        this.sockets = sockets;
+        this.doubts = doubts;
+    }
+
+    /** Returns the pending calls of one borrower of a connection. */
+    public PendingCalls on(PhysicalConnection connection) {
+        return new PendingCalls(connection, () -> {}, onBusy, onIdle);
+    }
+
+    /** Returns a wait for a connection, which ends with the callback at the silence limit. */
+    public PendingCalls forConnection(Runnable giveUp) {
+        return new PendingCalls(null, giveUp, onBusy, onIdle);
+    }
+
+    /** Cancels a request for a connection at the silence limit, and fails. */
+    public <T> Mono<T> limit(Mono<T> borrow) {
+        return new Mono<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super T> actual) {
+                CountedRequest<T> request = new CountedRequest<>(actual);
+                request.start(borrow, forConnection(request::giveUp));
+            }
+        };
+    }
+
+    private void add(PendingCalls pendingCalls) {
+        busy.add(pendingCalls);
+        keepTicking();
+    }
+
+    /** Schedules one tick for the whole pool, and only while a call waits, so that an idle guard keeps no timer. */
+    private void keepTicking() {
+        Scheduler known = timer.get();
+        Scheduler current = Schedulers.parallel();
+        if (known != current && !(busy.isEmpty() && silences.isEmpty()) && timer.compareAndSet(known, current)) {
+            current.schedule(() -> tick(current), 1, TimeUnit.SECONDS);
+        }
+    }
+
+    private void tick(Scheduler own) {
+        try {
+            silences.values().stream().filter(Silence::hasEnded).forEach(this::forget);
+            for (PendingCalls pendingCalls : busy) {
+                Silence known = silences.get(pendingCalls);
+                Silence silence = known == null ? Silence.of(pendingCalls, limit) : known;
+                if (silence != null) {
+                    silences.put(pendingCalls, silence);
+                    age(silence);
+                }
+            }
+            List<Silence> all = List.copyOf(silences.values());
+            readSockets(all.stream().filter(Silence::isLong).toList());
+            questions.askIfDue(all);
+        } finally {
+            timer.compareAndSet(own, null);
+            keepTicking();
+        }
+    }
+
+    private void forget(Silence silence) {
+        silences.remove(silence.pendingCalls());
+        silence.restoreSocket();
+    }
+
+    private void age(Silence silence) {
+        silence.tick();
+        if (silence.isAtLimit()) {
+            giveUp(
+                    silence,
+                    silence.isLeaseLost()
+                            ? "its lease is lost"
+                            : "it has reached the silenceLimit of " + Texts.duration(limit));
+        } else if (silence.sinceLife() >= TO_WARN && !hasWarned.getAndSet(true)) {
+            LOG.warn(
+                    "A database call under a lock has shown no sign of life for {} s. The guard cannot tell whether it"
+                            + " is slow or its connection is dead, and {}. Check the pool, the network and the server."
+                            + " Set silenceLimit above the time of your slowest healthy call.",
+                    TO_WARN,
+                    limit.isZero() ? "waits without a limit" : "fails it after " + Texts.duration(limit));
+        }
+    }
+
+    private void readSockets(List<Silence> silent) {
+        boolean isDue = ++sinceReading >= TO_READ_AGAIN || silent.stream().anyMatch(Silence::missesPackets);
+        List<Wire> wires = silent.stream().flatMap(one -> one.wire().stream()).toList();
+        if (isDue && !wires.isEmpty() && isReading.compareAndSet(false, true)) {
+            sinceReading = 0;
+            sockets.apply(wires)
+                    .doOnNext(lost -> silent.forEach(silence -> weigh(silence, lost)))
+                    .doFinally(end -> isReading.set(false))
+                    .subscribe(null, e -> LOG.debug("Could not read the state of the sockets", e));
+        }
+    }
+
+    private void weigh(Silence silence, LostPackets lost) {
+        boolean hadMissed = silence.missesPackets();
+        if (silence.isProvenDead(silence.wire().map(lost::unanswered).orElse(0))) {
+            giveUp(silence, "its packets are not acknowledged");
+        } else if (!hadMissed && silence.missesPackets()) {
+            doubts.raise();
+        }
+    }
+
+    private void giveUp(Silence silence, String reason) {
+        if (!silence.giveUp()) {
+            return;
+        }
+        busy.remove(silence.pendingCalls());
+        boolean hasConnection = silence.pendingCalls().connection() != null;
+        LOG.warn(
+                "Giving up {} after {} s of silence, because {}. Its call fails. Check the network and the server.",
+                hasConnection ? "a database connection" : "the wait for a database connection",
+                silence.length(),
+                reason);
+        // A lost lease says nothing about the network.
+        if (hasConnection && !silence.isLeaseLost()) {
+            doubts.raise();
+        }
+    }
+}

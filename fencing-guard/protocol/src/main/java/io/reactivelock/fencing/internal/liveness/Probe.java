@@ -1,0 +1,54 @@
+package io.reactivelock.fencing.internal.liveness;
+
+import io.reactivelock.fencing.internal.session.PhysicalConnection;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.session.SqlSession;
+import io.reactivelock.sql.internal.Borrowed;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+/** A connection over which the detector asks about another one. It is closed after an unexpected error. */
+public final class Probe extends Borrowed {
+
+    private final SqlSession<?> session;
+    private final ReplyTimeouts timeouts;
+    private final ToIntFunction<Throwable> numbers;
+
+    Probe(SqlSession<?> session, ReplyTimeouts timeouts, ToIntFunction<Throwable> numbers) {
+        this.session = session;
+        this.timeouts = timeouts;
+        this.numbers = numbers;
+    }
+
+    public PhysicalConnection connection() {
+        return session;
+    }
+
+    public Mono<Reply> send(String sql) {
+        return timeouts.limit(session.send(Sql.of(sql))).doOnError(e -> markUnusable());
+    }
+
+    /**
+     * Sends a statement whose refusal is an answer, and emits the number of its error, if it has one.
+     *
+     * @param keepsSession tells whether the session goes on after an error
+     */
+    public Mono<Integer> errorOf(String sql, Predicate<Throwable> keepsSession) {
+        return timeouts.limit(session.send(Sql.of(sql)))
+                .then(Mono.<Integer>empty())
+                .doOnError(keepsSession.negate(), e -> markUnusable())
+                .onErrorResume(e -> Mono.just(numbers.applyAsInt(e)));
+    }
+
+    @Override
+    protected void giveBack(Context context, Runnable then) {
+        if (isUnusable()) {
+            session.cut();
+        }
+        session.close(isUnusable(), context, then);
+    }
+}

@@ -1,0 +1,85 @@
+package io.reactivelock.fencing.internal.liveness;
+
+import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Asks the server whether the sessions of silent calls are working. One login serves all silent calls, so the cost does
+ * not grow with the trouble. A question that fails changes nothing. Thread-safe. (G13)
+ */
+public final class ServerQuestions {
+
+    private static final Logger LOG = Loggers.getLogger(ServerQuestions.class);
+
+    private static final Duration BETWEEN_LOGINS = Duration.ofSeconds(10);
+
+    /** The time of the last login for each pool. The map is static, because guards and tools can share a pool. */
+    private static final Map<Object, Long> LAST_LOGINS = new WeakHashMap<>();
+
+    private final ProbeSource<?> pool;
+    private final SessionInspector inspector;
+    private final AtomicBoolean isAsking = new AtomicBoolean();
+
+    public ServerQuestions(ProbeSource<?> pool, SessionInspector inspector) {
+        this.pool = pool;
+        this.inspector = inspector;
+    }
+
+    /** Logs in if one of the silences needs a question, and then asks about the other long ones too. */
+    void askIfDue(List<Silence> silences) {
+        List<Silence> due = silences.stream()
+                .filter(one -> one.pendingCalls().connection() != null
+                        && !one.pendingCalls().isGivenUp())
+                .filter(one -> one.isLong() || one.needsQuestion())
+                .toList();
+        if (isAsking.get() || due.stream().noneMatch(Silence::needsQuestion) || !takeLogin()) {
+            return;
+        }
+        isAsking.set(true);
+        due.forEach(Silence::asked);
+        ReplyTimeouts patient = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
+        new Lender<>(Mono.defer(pool::beside).map(session -> new Probe(session, patient, pool::number)), patient)
+                .lend(other -> Flux.fromIterable(due)
+                        .concatMap(silence -> ask(other, silence))
+                        .then())
+                .doFinally(end -> isAsking.set(false))
+                .subscribe(null, e -> LOG.debug("Could not ask the server about a silent connection", e));
+    }
+
+    private boolean takeLogin() {
+        long now = Schedulers.parallel().now(TimeUnit.NANOSECONDS);
+        Object key = pool.source();
+        synchronized (LAST_LOGINS) {
+            Long last = LAST_LOGINS.get(key);
+            if (last != null && now - last < BETWEEN_LOGINS.toNanos()) {
+                return false;
+            }
+            LAST_LOGINS.put(key, now);
+            return true;
+        }
+    }
+
+    private Mono<Boolean> ask(Probe other, Silence silence) {
+        return silence.isOver()
+                ? Mono.empty()
+                : inspector
+                        .works(
+                                other,
+                                Objects.requireNonNull(silence.pendingCalls().connection()),
+                                silence.length() - 1)
+                        .filter(works -> works)
+                        .doOnNext(works -> silence.excuse());
+    }
+}

@@ -1,0 +1,51 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import io.reactivelock.fencing.internal.liveness.Probe;
+import io.reactivelock.fencing.internal.liveness.SessionInspector;
+import io.reactivelock.fencing.internal.session.PhysicalConnection;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.sql.internal.MySqlAddress;
+import io.reactivelock.sql.internal.MySqlSessions;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import reactor.core.publisher.Mono;
+
+/** Reads the process list. It shows a user its own sessions, except while they run another user's stored program. */
+record MySqlInspector(MySqlErrors errors) implements SessionInspector {
+
+    /** A killed session does not count, because the guard's own cancel would otherwise keep a dead connection open. */
+    private static final String WORKING = "EXISTS (SELECT 1 FROM information_schema.processlist"
+            + " WHERE id <> CONNECTION_ID() AND command NOT IN ('Sleep', 'Killed') AND COALESCE(state, '') NOT IN"
+            + " ('Sending to client', 'Writing to net', 'Receiving from client', 'Reading from net') AND ";
+
+    /** The brackets keep a proxy's rule for queries from choosing a replica. */
+    private static final String LOOK = "(SELECT CASE WHEN NOT (%2$s)"
+            + " THEN IF(" + WORKING + "user = SUBSTRING_INDEX(USER(), '@', 1) AND time >= %3$d), 'WORKING', 'UNKNOWN')"
+            + " WHEN " + WORKING + "id = %1$d) THEN 'WORKING'"
+            + " WHEN EXISTS (SELECT 1 FROM information_schema.processlist WHERE id = %1$d) THEN 'UNKNOWN'"
+            + " ELSE 'UNLISTED' END)";
+
+    /** The refusals to explain a session that exists: for lack of a right, or because of its kind of statement. */
+    private static final Set<Integer> EXISTS = Set.of(1045, 1227, 3012);
+
+    @Override
+    public Mono<Boolean> works(Probe other, PhysicalConnection silent, long silentSeconds) {
+        long greeted = silent.greetedId();
+        Optional<MySqlAddress> first = MySqlSessions.firstAddress(silent.identity());
+        // The client of Vert.x does not keep its greeting, so only the first address names its session.
+        long id = greeted > 0 ? greeted : first.map(MySqlAddress::session).orElse(-1L);
+        String namesSession = first.map(address -> address.session() == id ? address.isThisServer() : "FALSE")
+                .orElse(id > 0 ? "CONNECTION_ID() = " + other.connection().greetedId() : "FALSE");
+        return other.send(String.format(Locale.ROOT, LOOK, id, namesSession, (silentSeconds + 1) / 2))
+                .map(Reply::text)
+                .flatMap(seen -> seen.equals("UNLISTED") ? exists(other, id) : Mono.just(seen.equals("WORKING")));
+    }
+
+    /** A session that exists but is not listed runs a stored program. */
+    private Mono<Boolean> exists(Probe other, long id) {
+        return other.errorOf("EXPLAIN FOR CONNECTION " + id, errors::isRejection)
+                .map(EXISTS::contains)
+                .defaultIfEmpty(true);
+    }
+}

@@ -1,0 +1,105 @@
+package io.reactivelock.fencing.internal.session;
+
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscription;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
+import reactor.util.context.Context;
+
+/**
+ * One subscription to a request, which counts among the pending calls of a connection until its first signal or its
+ * cancel. The count ends before the subscriber gets that signal, because the subscriber may work for a long time, and
+ * the detector would take that for the server's silence.
+ *
+ * @param <T> the type of the reply
+ */
+public final class CountedRequest<T> extends Operators.DeferredSubscription implements CoreSubscriber<T> {
+    private final CoreSubscriber<? super T> actual;
+    private volatile boolean isGivenUp;
+
+    /** Null after the end of the count. This object's monitor guards the field. */
+    private @Nullable PendingCalls counting;
+
+    public CountedRequest(CoreSubscriber<? super T> actual) {
+        this.actual = actual;
+    }
+
+    public void start(Mono<T> request, PendingCalls pendingCalls) {
+        synchronized (this) {
+            counting = pendingCalls;
+        }
+        pendingCalls.begin(PendingCalls.FOR_SERVER);
+        request.subscribe(this);
+    }
+
+    /** Cancels the request and fails, unless its reply has come first. */
+    public void giveUp() {
+        if (end(true)) {
+            super.cancel();
+            actual.onError(new TimeoutException("no connection within the silenceLimit"));
+        }
+    }
+
+    /** Returns whether this call has ended the count. The reply and the detector can race, and only one may signal. */
+    private boolean end(boolean givesUp) {
+        PendingCalls pendingCalls;
+        synchronized (this) {
+            pendingCalls = counting;
+            if (pendingCalls == null) {
+                return false;
+            }
+            counting = null;
+            isGivenUp = givesUp;
+        }
+        pendingCalls.end(PendingCalls.FOR_SERVER);
+        return true;
+    }
+
+    private boolean passesSignal() {
+        return end(false) || !isGivenUp;
+    }
+
+    @Override
+    public Context currentContext() {
+        return actual.currentContext();
+    }
+
+    @Override
+    public void onSubscribe(Subscription subscription) {
+        set(subscription);
+        actual.onSubscribe(this);
+    }
+
+    @Override
+    public void onNext(T value) {
+        if (passesSignal()) {
+            actual.onNext(value);
+        } else {
+            Operators.onNextDropped(value, currentContext());
+        }
+    }
+
+    @Override
+    public void onError(Throwable error) {
+        if (passesSignal()) {
+            actual.onError(error);
+        } else {
+            Operators.onErrorDropped(error, currentContext());
+        }
+    }
+
+    @Override
+    public void onComplete() {
+        if (passesSignal()) {
+            actual.onComplete();
+        }
+    }
+
+    @Override
+    public void cancel() {
+        super.cancel();
+        end(false);
+    }
+}

@@ -1,0 +1,253 @@
+package io.reactivelock.fencing.internal.session;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.Loggers;
+
+/**
+ * The right of one work to send requests on its connection. It ends with the work, and the transaction ends only after
+ * the last admitted request. Admission and revocation share this object's monitor. (E22)
+ *
+ * <p>A work can end while one of its statements is still on its way, as after a timeout or in a detached subscription.
+ * Without the gate, that statement could arrive behind the rollback. It would then commit without a check, or join the
+ * transaction of the connection's next borrower.
+ */
+public final class Gate {
+    private final String what;
+    private final SqlSession<?> session;
+    private final PendingCalls pendingCalls;
+    private final boolean needsTransaction;
+    private final Sinks.Empty<Void> revocation = Sinks.unsafe().empty();
+    private final Sinks.Empty<Void> quiet = Sinks.unsafe().empty();
+    private final List<Request> running = new ArrayList<>(2);
+    private volatile boolean isRevoked;
+    private volatile boolean hasFailedRequest;
+
+    /** The work's attempt to end its transaction. It prevents the commit, even if the work has caught the error. */
+    private volatile @Nullable FencingGuardException misuse;
+
+    private volatile @Nullable Throwable failure;
+    private volatile Function<Throwable, Mono<Throwable>> explanation = Mono::just;
+    private volatile Predicate<String> isEnding = sql -> false;
+
+    /**
+     * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
+     */
+    public Gate(String what, SqlSession<?> session, PendingCalls pendingCalls, boolean needsTransaction) {
+        this.pendingCalls = pendingCalls;
+        this.what = what;
+        this.session = session;
+        this.needsTransaction = needsTransaction;
+    }
+
+    /** A request that may still be on its way to the server. */
+    public final class Request {
+        private boolean hasEnded;
+        private PendingCalls.@Nullable Call counted;
+        private @Nullable Runnable whenAwaited;
+
+        /** Counts this request as a pending call until its end. */
+        public Request countedAs(PendingCalls.Call state) {
+            synchronized (Gate.this) {
+                counted = state;
+                pendingCalls.begin(state);
+            }
+            return this;
+        }
+
+        /** Runs an action once the gate is revoked, if this request is still running and so delays what follows. */
+        public void whenAwaited(Runnable action) {
+            synchronized (Gate.this) {
+                if (!isRevoked) {
+                    whenAwaited = action;
+                    return;
+                }
+            }
+            action.run();
+        }
+
+        /** Records that the driver sends nothing more for this request. Further calls do nothing. */
+        public void end() {
+            boolean wasLast;
+            synchronized (Gate.this) {
+                wasLast = !hasEnded && running.remove(this) && running.isEmpty() && isRevoked;
+                if (!hasEnded && counted != null) {
+                    pendingCalls.end(counted);
+                }
+                hasEnded = true;
+            }
+            // The commit or the rollback continues on this thread, so the signal comes outside the monitor.
+            if (wasLast) {
+                quiet.tryEmitEmpty();
+            }
+        }
+    }
+
+    /**
+     * Admits a request.
+     *
+     * @param whole the request that this one is a part of, which may still finish after the end of the work
+     * @throws FencingGuardException if the work or its transaction has ended
+     */
+    public Request admit(@Nullable Request whole) {
+        boolean isLate;
+        synchronized (this) {
+            isLate = isRevoked && (whole == null || whole.hasEnded);
+            // after a COMMIT in the work's own SQL, the next statement would commit without a check
+            if (!isLate
+                    && (!running.isEmpty() || !needsTransaction || session.state() != SqlSession.State.AUTO_COMMIT)) {
+                return start();
+            }
+        }
+        throw isLate
+                ? late()
+                : misused("the work ended the transaction itself, so its later statements are refused"
+                        + "; leave COMMIT and ROLLBACK to the guard");
+    }
+
+    /** Admits a request that would be harmless after the end too, and returns null if that end has come. */
+    public synchronized @Nullable Request admitIfOpen() {
+        return isRevoked ? null : start();
+    }
+
+    private Request start() {
+        Request request = new Request();
+        running.add(request);
+        return request;
+    }
+
+    /** Returns the pending calls of this gate's connection. */
+    public PendingCalls pendingCalls() {
+        return pendingCalls;
+    }
+
+    /** Refuses a method that begins or ends a transaction. The call then fails, even if the work drops this error. */
+    public FencingGuardException refuse(String method) {
+        return isRevoked
+                ? late()
+                : misused(method + "() would have ended the transaction, which only the guard may do"
+                        + "; complete the work to commit, or fail it to roll back");
+    }
+
+    /** Sets the test of {@link #inspect}. */
+    public void refuseTexts(Predicate<String> endsTransaction) {
+        isEnding = endsTransaction;
+    }
+
+    /** Throws for the text of a statement that would end the transaction, if this gate refuses such texts. */
+    public void inspect(String sql) {
+        if (isEnding.test(sql)) {
+            throw misused("the statement would have ended the transaction, which only the guard may do"
+                    + "; complete the work to commit, or fail it to roll back");
+        }
+    }
+
+    /** Returns the error for a request after the end of the work. Logs it, because detached code drops errors. */
+    public FencingGuardException late() {
+        String message = what + ": the work has ended, so its connection refuses statements; let the work's result"
+                + " wait for all of them, without a cache, a detached step or a fallback that outruns one";
+        Loggers.getLogger(Gate.class).warn("{}", message);
+        return new FencingGuardException(Kind.PERMANENT, message, null);
+    }
+
+    private FencingGuardException misused(String reason) {
+        FencingGuardException error = new FencingGuardException(Kind.PERMANENT, what + ": " + reason, null);
+        misuse = error;
+        return error;
+    }
+
+    /** Records the first error that dooms the transaction. */
+    public synchronized void doom(Throwable error) {
+        if (failure == null) {
+            failure = error;
+        }
+    }
+
+    /** Returns the error that has doomed the transaction. It is the cause of each later error. */
+    public @Nullable Throwable failure() {
+        return failure;
+    }
+
+    /** Sets the translation of the errors of the work's requests. It may ask the server. */
+    public void explainWith(Function<Throwable, Mono<Throwable>> translation) {
+        explanation = translation;
+    }
+
+    /**
+     * Emits the error to report for a failed request. In a doomed transaction that is the first error, such as a stale
+     * token, because the server's later errors only describe its effects, such as an aborted transaction.
+     */
+    public Mono<Throwable> failed(Throwable error) {
+        hasFailedRequest = true;
+        Throwable reason = failure;
+        return reason == null ? explanation.apply(error) : Mono.just(reason);
+    }
+
+    /** Notes a failure that the subscriber receives as a value. */
+    public void noteFailedRequest() {
+        hasFailedRequest = true;
+    }
+
+    public boolean hasFailedRequest() {
+        return hasFailedRequest;
+    }
+
+    /** Tells whether no request is running. */
+    public synchronized boolean isIdle() {
+        return running.isEmpty();
+    }
+
+    public boolean isRevoked() {
+        return isRevoked;
+    }
+
+    /** Runs an action at the end of the work, to stop a request that would go on sending by itself. */
+    public void whenRevoked(Runnable stop) {
+        revocation.asMono().subscribe(null, null, stop);
+    }
+
+    /** Admits no more requests, and tells whether all admitted ones have ended. Otherwise {@link #quiet} follows. */
+    public boolean revoke() {
+        boolean isQuiet;
+        List<Runnable> ofAwaited;
+        synchronized (this) {
+            isQuiet = running.isEmpty();
+            ofAwaited = isQuiet || isRevoked
+                    ? List.of()
+                    : running.stream()
+                            .flatMap(request -> Stream.ofNullable(request.whenAwaited))
+                            .toList();
+            isRevoked = true;
+        }
+        revocation.tryEmitEmpty();
+        ofAwaited.forEach(Runnable::run);
+        return isQuiet;
+    }
+
+    public Mono<Void> quiet() {
+        return quiet.asMono();
+    }
+
+    /** Revokes the gate, and completes after its last request. */
+    public Mono<Void> close() {
+        return Mono.defer(this::closeNow);
+    }
+
+    /** Revokes the gate at once, and returns the wait for its last request. */
+    public Mono<Void> closeNow() {
+        return revoke() ? Mono.empty() : quiet();
+    }
+
+    /** Returns the reason for which the transaction must not commit, if the work has given one. */
+    public @Nullable FencingGuardException misuse() {
+        return misuse;
+    }
+}

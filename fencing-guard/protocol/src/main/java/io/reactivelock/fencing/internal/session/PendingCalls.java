@@ -1,0 +1,173 @@
+package io.reactivelock.fencing.internal.session;
+
+import io.reactivelock.sql.internal.drivers.Wire;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/**
+ * The calls that wait on one connection, or for one. The detector of dead connections looks at them only while
+ * there are some. Thread-safe. (G13)
+ */
+public final class PendingCalls {
+
+    /** A request that the application is not holding up. */
+    public static final Call FOR_SERVER = () -> true;
+
+    private final @Nullable PhysicalConnection connection;
+    private final Runnable giveUp;
+    private final Consumer<PendingCalls> onBusy;
+    private final Consumer<PendingCalls> onIdle;
+
+    private volatile BooleanSupplier isLost = () -> false;
+    private volatile boolean isGivenUp;
+
+    // Guarded by this
+    private final List<Call> open = new ArrayList<>(2);
+
+    /** Counts ended calls, so that the detector does not take a series of short calls for one long wait. */
+    private long moves;
+
+    private long lastEndNanos;
+
+    /**
+     * @param giveUp ends a wait for a connection, which has nothing to cut
+     * @param onBusy gets this object when its first call begins, and {@code onIdle} when its last one has ended
+     */
+    public PendingCalls(
+            @Nullable PhysicalConnection connection,
+            Runnable giveUp,
+            Consumer<PendingCalls> onBusy,
+            Consumer<PendingCalls> onIdle) {
+        this.connection = connection;
+        this.giveUp = giveUp;
+        this.onBusy = onBusy;
+        this.onIdle = onIdle;
+    }
+
+    /** Returns calls that nobody looks at, because they have a limit of their own. */
+    public static PendingCalls unmonitored() {
+        return new PendingCalls(null, () -> {}, first -> {}, last -> {});
+    }
+
+    /** One call. */
+    @FunctionalInterface
+    public interface Call {
+
+        /** Tells whether the call wants the server's next bytes now. */
+        boolean needsServer();
+
+        /** Tells whether the application keeps the connection from going on, as a slow reader does. */
+        default boolean holdsUp() {
+            return false;
+        }
+
+        /** Returns a number that changes while the call makes progress. */
+        default long progress() {
+            return 0;
+        }
+    }
+
+    /** The state of the calls at one moment. Two glances are equal if nothing has moved between them. */
+    public record Glance(boolean needsServer, long moves, long progress) {}
+
+    public synchronized void begin(Call call) {
+        open.add(call);
+        if (open.size() == 1) {
+            onBusy.accept(this);
+        }
+    }
+
+    public synchronized void end(Call call) {
+        moves++;
+        lastEndNanos = now();
+        if (open.remove(call) && open.isEmpty()) {
+            onIdle.accept(this);
+        }
+    }
+
+    /** Counts a request from its subscription to its end. */
+    public <T> Mono<T> during(Mono<T> request) {
+        return new Mono<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super T> actual) {
+                new CountedRequest<T>(actual).start(request, PendingCalls.this);
+            }
+        };
+    }
+
+    /** Tells whether a call has ended within the last milliseconds. */
+    public synchronized boolean hasMovedWithin(long millis) {
+        return moves > 0 && now() - lastEndNanos < TimeUnit.MILLISECONDS.toNanos(millis);
+    }
+
+    private static long now() {
+        return Schedulers.immediate().now(TimeUnit.NANOSECONDS);
+    }
+
+    /** Sets the test for a lost lease, whose thread then waits only briefly for a server that does not answer. */
+    public void hurryIf(BooleanSupplier isLeaseLost) {
+        isLost = isLeaseLost;
+    }
+
+    /** Tells whether the detector has ended the connection. */
+    public boolean isGivenUp() {
+        return isGivenUp;
+    }
+
+    /** The calls are asked outside the monitor, because they read the state of drivers and threads. */
+    public Glance glance() {
+        List<Call> calls;
+        long ended;
+        synchronized (this) {
+            calls = List.copyOf(open);
+            ended = moves;
+        }
+        if (isGivenUp
+                || calls.stream().noneMatch(Call::needsServer)
+                || calls.stream().anyMatch(Call::holdsUp)) {
+            return new Glance(false, ended, 0);
+        }
+        long traffic = wire().map(Wire::traffic).orElse(0L);
+        return new Glance(
+                true, ended, traffic + calls.stream().mapToLong(Call::progress).sum());
+    }
+
+    /** Returns the connection, or null for a wait for one. */
+    public @Nullable PhysicalConnection connection() {
+        return connection;
+    }
+
+    public Optional<Wire> wire() {
+        return connection == null ? Optional.empty() : connection.wire();
+    }
+
+    public boolean isLeaseLost() {
+        return isLost.getAsBoolean();
+    }
+
+    /**
+     * Fails the calls and returns true, unless one has ended since a glance. The monitor keeps a call from ending
+     * during the cut, because its connection could otherwise serve another borrower by then.
+     */
+    public boolean giveUp(Glance since) {
+        synchronized (this) {
+            if (isGivenUp || moves != since.moves()) {
+                return false;
+            }
+            isGivenUp = true;
+            if (connection != null) {
+                connection.cut();
+            }
+        }
+        giveUp.run();
+        return true;
+    }
+}

@@ -1,0 +1,43 @@
+package io.reactivelock.fencing.internal.session;
+
+import io.reactivelock.fencing.postgresql.FenceCall;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A statement with the values of its parameters.
+ *
+ * @param values the values in order; those of a user are in a form of the driver's choice
+ * @param isOfUser whether the text contains a user's statement
+ * @param needsLiterals whether the dialect must write the values into the text, because the driver must not bind them
+ */
+public record Sql(String text, List<? extends @Nullable Object> values, boolean isOfUser, boolean needsLiterals) {
+    public Sql(String text, List<? extends @Nullable Object> values, boolean isOfUser) {
+        this(text, values, isOfUser, false);
+    }
+
+    public static Sql of(FenceCall call) {
+        return new Sql(call.sql(), call.parameters(), false);
+    }
+
+    public static Sql of(String text) {
+        return new Sql(text, List.of(), false);
+    }
+
+    /** Returns a call that contains a user's statement, with the call's parameters between those of the user. */
+    public static Sql of(FenceCall call, List<? extends @Nullable Object> ofUser) {
+        List<@Nullable Object> values = new ArrayList<>(ofUser);
+        values.addAll(call.first(), call.parameters());
+        return new Sql(call.sql(), values, true);
+    }
+
+    public Sql withText(String other) {
+        return new Sql(other, values, isOfUser, needsLiterals);
+    }
+
+    /** Returns this text with further statements that have no parameters. */
+    public Sql followedBy(String statements) {
+        return withText(text + "; " + statements);
+    }
+}

@@ -1,0 +1,116 @@
+package io.reactivelock.fencing.internal.text;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The effects of a text or a batch that an application sends on its own connection. Immutable.
+ *
+ * @param weight the heaviest kind of its statements, from {@code SETTING} to {@code PROCEDURE}
+ * @param kinds the kinds of all its statements
+ * @param boundary its last {@code BEGIN}, {@code COMMIT} or {@code ROLLBACK}, if it has one
+ * @param hasOpenWork whether a statement that may write follows its last commit or rollback, or its start
+ * @param worksAfterEnd whether a statement that may write follows any of its commits or rollbacks
+ * @param undoesLooseWork whether it rolls back a write that no {@code BEGIN} of its own has preceded
+ * @param asksForCounts whether it asks the server for the row counts of the statement before it
+ * @param isSeveral whether it is a batch, or a text with more than one statement
+ */
+public record UserStatement(
+        StatementKind weight,
+        Set<StatementKind> kinds,
+        @Nullable StatementKind boundary,
+        boolean hasOpenWork,
+        boolean worksAfterEnd,
+        boolean undoesLooseWork,
+        boolean asksForCounts,
+        boolean isSeveral) {
+
+    /** An empty batch, or a request that has no effect on a transaction, such as a new timeout. */
+    public static final UserStatement NONE =
+            new UserStatement(StatementKind.SETTING, Set.of(), null, false, false, false, false, false);
+
+    /** The start of a batch. */
+    public static final UserStatement BATCH = NONE.then(StatementKind.SERIES);
+
+    /** A request without SQL that belongs to the transaction, such as a savepoint. */
+    public static final UserStatement JOINING = NONE.then(StatementKind.READ);
+
+    /** A request without SQL that writes, such as the change of a row in a result. */
+    public static final UserStatement WRITING = NONE.then(StatementKind.WRITE);
+
+    /** Returns the effects of these statements and one more. */
+    public UserStatement then(StatementKind next) {
+        Set<StatementKind> all = EnumSet.of(next);
+        all.addAll(kinds);
+        boolean isWork = next.compareTo(StatementKind.QUERY) >= 0 && next.compareTo(StatementKind.PROCEDURE) <= 0;
+        boolean isEnd = next == StatementKind.COMMIT || next == StatementKind.ROLLBACK;
+        return new UserStatement(
+                (isWork || next == StatementKind.READ) && next.compareTo(weight) > 0 ? next : weight,
+                all,
+                isEnd || next == StatementKind.BEGIN ? next : boundary,
+                isWork || (hasOpenWork && !isEnd),
+                worksAfterEnd || (isWork && ends()),
+                undoesLooseWork || (next == StatementKind.ROLLBACK && hasOpenWork && boundary != StatementKind.BEGIN),
+                asksForCounts,
+                !kinds.isEmpty());
+    }
+
+    /** Returns the effects of these statements and several more. */
+    public UserStatement then(List<StatementKind> next) {
+        UserStatement all = this;
+        for (StatementKind kind : next) {
+            all = all.then(kind);
+        }
+        return all;
+    }
+
+    public UserStatement askingForCounts() {
+        return new UserStatement(weight, kinds, boundary, hasOpenWork, worksAfterEnd, undoesLooseWork, true, isSeveral);
+    }
+
+    public boolean has(StatementKind kind) {
+        return kinds.contains(kind);
+    }
+
+    /** Tells whether all statements are of one kind. */
+    public boolean isOnly(StatementKind kind) {
+        return kinds.size() == 1 && has(kind);
+    }
+
+    public boolean mayWrite() {
+        return weight.compareTo(StatementKind.QUERY) >= 0;
+    }
+
+    /** Tells whether one of the statements commits or rolls back. */
+    public boolean ends() {
+        return has(StatementKind.COMMIT) || has(StatementKind.ROLLBACK);
+    }
+
+    /** Tells whether the statements leave a transaction of their own open. */
+    public boolean opens() {
+        return boundary == StatementKind.BEGIN;
+    }
+
+    /** Returns the mode of auto-commit that the only statement sets, or null for any other text. */
+    public @Nullable Boolean autoCommit() {
+        boolean isSwitch = has(StatementKind.AUTO_COMMIT_ON) || has(StatementKind.AUTO_COMMIT_OFF);
+        return (isSwitch && kinds.size() == 1) ? has(StatementKind.AUTO_COMMIT_ON) : null;
+    }
+
+    /** Tells whether a transaction can end or begin with these statements. */
+    public boolean mayChangeTransaction() {
+        return boundary != null || weight == StatementKind.PROCEDURE;
+    }
+
+    /** Tells whether these statements can go to a session in auto-commit without any step of the guard. */
+    public boolean isPlain() {
+        return !mayWrite() && !has(StatementKind.BEGIN);
+    }
+
+    /** Tells whether a transaction must have entered before these statements. Otherwise it may do so at its commit. */
+    public boolean needsEntry(boolean isReadOnly) {
+        return weight.compareTo(isReadOnly ? StatementKind.WRITE : StatementKind.READ) >= 0;
+    }
+}

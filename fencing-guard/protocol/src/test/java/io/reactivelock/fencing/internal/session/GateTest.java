@@ -1,0 +1,28 @@
+package io.reactivelock.fencing.internal.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.reactivelock.ChangesJvm;
+import io.reactivelock.fencing.FencingGuardException;
+import java.lang.reflect.Proxy;
+import org.junit.jupiter.api.Test;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
+
+@ChangesJvm("the loggers")
+class GateTest {
+    @Test
+    void logsALateStatementWithItsResource() { // E22
+        TestLogger log = new TestLogger();
+        Loggers.useCustomLoggers(name -> log);
+        SqlSession<?> unused = (SqlSession<?>) Proxy.newProxyInstance(
+                Gate.class.getClassLoader(), new Class<?>[] {SqlSession.class}, (self, method, values) -> null);
+        Gate gate = new Gate("write to resource 'order:7'", unused, PendingCalls.unmonitored(), false);
+        gate.revoke();
+
+        assertThatExceptionOfType(FencingGuardException.class).isThrownBy(() -> gate.admit(null));
+
+        assertThat(log.getErrContent()).contains("WARN", "order:7", "the work has ended");
+    }
+}

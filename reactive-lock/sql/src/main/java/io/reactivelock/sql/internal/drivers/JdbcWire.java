@@ -1,0 +1,101 @@
+package io.reactivelock.sql.internal.drivers;
+
+import static io.reactivelock.sql.internal.drivers.DriverMembers.at;
+
+import io.reactivelock.sql.internal.pools.JdbcConnections;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.Socket;
+import java.net.SocketOption;
+import java.net.StandardSocketOptions;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * The socket of a JDBC driver. JDBC's own {@code abort} does not suffice on a silent network: MariaDB's driver first
+ * connects to the server, and Connector/J with several hosts waits for the running statement.
+ */
+public record JdbcWire(Socket socket) implements Wire {
+
+    private static final Logger LOG = Loggers.getLogger(JdbcWire.class);
+
+    /** Returns the socket of a connection from {@link JdbcConnections#ofDriver}, unless its version hides it. */
+    public static Optional<Wire> of(Connection driver) {
+        Object current = current(driver);
+        return Stream.of(
+                        "queryExecutor.pgStream.connection",
+                        "client.socket",
+                        "client.currentClient.socket",
+                        "session.protocol.socketConnection.mysqlSocket")
+                .flatMap(path -> at(current, path).stream())
+                .filter(Socket.class::isInstance)
+                .findFirst()
+                .map(socket -> new JdbcWire((Socket) socket));
+    }
+
+    /** Returns the session id in the greeting of MySQL or MariaDB, or -1. It does not wait for a running statement. */
+    public static long greetedId(Connection driver) {
+        Object current = current(driver);
+        return Stream.of("getThreadId", "getId")
+                .flatMap(method -> DriverMembers.call(current.getClass(), current, method).stream())
+                .filter(Long.class::isInstance)
+                .map(Long.class::cast)
+                .findFirst()
+                .orElse(-1L);
+    }
+
+    /** Connector/J with several hosts keeps its real connection behind a proxy. */
+    private static Object current(Object driver) {
+        Optional<Object> inner = Proxy.isProxyClass(driver.getClass())
+                ? at(Proxy.getInvocationHandler(driver), "currentConnection")
+                : at(driver, "thisAsProxy.currentConnection");
+        return inner.filter(next -> next != driver).map(JdbcWire::current).orElse(driver);
+    }
+
+    @Override
+    public long traffic() {
+        return 0;
+    }
+
+    @Override
+    public Optional<Ports> ports() {
+        return Ports.of(socket.getLocalSocketAddress(), socket.getRemoteSocketAddress());
+    }
+
+    @Override
+    public Runnable keepAlive() {
+        List<Runnable> undo = new ArrayList<>();
+        set(StandardSocketOptions.SO_KEEPALIVE, true).ifPresent(undo::add);
+        for (KeepAliveTime time : KeepAliveTime.values()) {
+            time.ofJdk().flatMap(option -> set(option, time.value())).ifPresent(undo::add);
+        }
+        return () -> undo.forEach(Runnable::run);
+    }
+
+    /** Sets an option, and returns the action that restores it. */
+    private <T> Optional<Runnable> set(SocketOption<T> option, T value) {
+        try {
+            T before = socket.getOption(option);
+            socket.setOption(option, value);
+            return Optional.of(() -> set(option, before));
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("A socket is closed, or lacks the option " + option, e);
+            return Optional.empty();
+        }
+    }
+
+    /** Without a time to linger, a socket for TLS does not wait for a blocked writer either. */
+    @Override
+    public void reset() {
+        try (socket) {
+            socket.setSoLinger(true, 0);
+        } catch (IOException e) {
+            LOG.debug("A socket reports an error while it is given up", e);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.reactivelock.sql.internal.drivers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.asyncer.r2dbc.mysql.OtherMetadata;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.r2dbc.spi.ConnectionMetadata;
+import io.reactivelock.ChangesJvm;
+import io.reactivelock.sql.internal.DedicatedConnection;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
+
+/** Wrappers that do not implement {@code Wrapped}. The backends and guards test visible drivers, on real servers. */
+@ChangesJvm("replaces the loggers")
+class HiddenPartTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private final TestLogger log = new TestLogger();
+    private final ReplyTimeouts timeouts = new ReplyTimeouts(PATIENCE);
+
+    /** Each test has its own class of a wrapper, because a warning appears once for each class. */
+    private final ClassLoader loader = new ClassLoader(getClass().getClassLoader()) {};
+
+    @BeforeEach
+    void listen() {
+        Loggers.useCustomLoggers(name -> log);
+    }
+
+    @Test
+    void abortWarnsOfAHiddenSocket() { // A14
+        assertWarnsOnce(
+                "hides its socket",
+                () -> PooledConnections.abort(connection(), timeouts).block(PATIENCE));
+    }
+
+    @Test
+    void aSilentDedicatedConnectionWarnsOfAHiddenSocket() { // A14
+        DedicatedConnection dedicated =
+                new DedicatedConnection(factory("PostgreSQL"), timeouts, error -> false, closed -> Mono.empty());
+
+        assertWarnsOnce(
+                "hides its socket",
+                () -> assertThatThrownBy(() -> dedicated
+                                .send(connection(), Mono.error(new TimeoutException()))
+                                .block(PATIENCE))
+                        .hasCauseInstanceOf(TimeoutException.class));
+    }
+
+    @Test
+    void anInterruptWarnsOfAHiddenDriver() { // G12
+        assertWarnsOnce(
+                "hides its cancel request",
+                () -> PooledConnections.cancelRequest(connection()).block(PATIENCE));
+        assertWarnsOnce(
+                "hides the id of its session",
+                () -> assertThat(MySqlDrivers.greetedId(connection())).isNegative());
+    }
+
+    @Test
+    void theRepairWarnsOnlyOfAWrapperAroundR2dbcMySql() {
+        MySqlDrivers.repairQueue(connection());
+        assertThat(log.getErrContent()).isEmpty();
+
+        assertWarnsOnce(
+                "hides the request queue",
+                () -> MySqlDrivers.repairQueue(wrapper(Connection.class, new OtherMetadata())));
+    }
+
+    @Test
+    void theQuestionForAReplayWarnsOnlyOfAWrapperAroundR2dbcMariaDb() {
+        assertThat(MySqlDrivers.replaysTransactions(factory("MySQL"))).isFalse();
+        assertThat(log.getErrContent()).isEmpty();
+
+        assertWarnsOnce("transactionReplay", () -> MySqlDrivers.replaysTransactions(factory("MariaDB")));
+    }
+
+    private void assertWarnsOnce(String warning, Runnable call) {
+        call.run();
+        call.run();
+        assertThat(log.getErrContent()).containsOnlyOnce(warning).contains("Remove a wrapper");
+    }
+
+    private Connection connection() {
+        return wrapper(Connection.class, wrapper(ConnectionMetadata.class, ""));
+    }
+
+    private ConnectionFactory factory(String product) {
+        return wrapper(ConnectionFactory.class, (ConnectionFactoryMetadata) () -> product);
+    }
+
+    private <T> T wrapper(Class<T> type, Object metadata) {
+        return type.cast(Proxy.newProxyInstance(
+                loader,
+                new Class<?>[] {type},
+                (self, method, values) -> method.getName().equals("getMetadata") ? metadata : Mono.empty()));
+    }
+}
