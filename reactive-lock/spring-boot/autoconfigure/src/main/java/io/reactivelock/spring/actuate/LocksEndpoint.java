@@ -4,7 +4,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.spring.actuate.LockActivity.GroupSummary;
 import io.reactivelock.spring.actuate.LockActivity.HeldLease;
 import io.reactivelock.spring.actuate.LockActivity.WaitedFor;
-import io.reactivelock.spring.internal.PoolReport;
+import io.reactivelock.spring.internal.pools.PoolReport;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

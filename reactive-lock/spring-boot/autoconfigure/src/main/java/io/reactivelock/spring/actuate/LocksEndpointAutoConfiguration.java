@@ -1,7 +1,7 @@
 package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
-import io.reactivelock.spring.internal.PoolReport;
+import io.reactivelock.spring.internal.pools.PoolReport;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import io.reactivelock.spring.internal.StartupException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -5,6 +5,7 @@ import io.reactivelock.kubernetes.KubernetesLockBackend;
 import io.reactivelock.record.RecordLockBackend;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.StartupException;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.fencing.FencingGuard;
-import io.reactivelock.spring.internal.FencedPools;
+import io.reactivelock.spring.internal.pools.FencedPools;
 import java.util.Map;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

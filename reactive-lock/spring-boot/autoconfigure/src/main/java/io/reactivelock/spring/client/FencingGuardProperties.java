@@ -2,6 +2,8 @@ package io.reactivelock.spring.client;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.databases.SqlSchema;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

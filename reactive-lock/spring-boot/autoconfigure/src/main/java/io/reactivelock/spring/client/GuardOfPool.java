@@ -1,8 +1,10 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
-import io.reactivelock.spring.internal.Pool;
-import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.StartupException;
+import io.reactivelock.spring.internal.pools.DataSourcePostProcessor;
+import io.reactivelock.spring.internal.pools.PoolFence;
+import io.reactivelock.spring.internal.pools.PoolState;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -17,22 +19,26 @@ final class GuardOfPool {
 
     private final @Nullable DataSource bean;
     private final @Nullable JdbcFencingGuard guard;
-    private final @Nullable Pool pool;
+    private final @Nullable PoolFence fence;
     private volatile @Nullable StartupException absence;
     private volatile boolean hasDefaultRoute = true;
 
-    /**
-     * @param pool the fence on the guard's source, or null if it has none
-     */
-    GuardOfPool(@Nullable DataSource bean, @Nullable JdbcFencingGuard guard, @Nullable Pool pool) {
+    private GuardOfPool(@Nullable DataSource bean, @Nullable JdbcFencingGuard guard, @Nullable PoolFence fence) {
         this.bean = bean;
         this.guard = guard;
-        this.pool = pool;
+        this.fence = fence;
     }
 
-    static GuardOfPool without(StartupException reason) {
+    /** Makes Spring create the primary bean, and returns the guard of its database. */
+    static GuardOfPool mainOf(DataSourcePostProcessor sources) {
+        DataSourcePostProcessor.Main main = sources.main().orElse(null);
+        if (main != null) {
+            return new GuardOfPool(main.bean(), main.guard(), main.fence());
+        }
         GuardOfPool none = new GuardOfPool(null, null, null);
-        none.absence = reason;
+        none.absence = new StartupException(
+                "None of the DataSource beans " + sources.names() + " is primary, so the guard has no database.",
+                "Mark the DataSource that your locked code writes to as @Primary.");
         return none;
     }
 
@@ -68,7 +74,7 @@ final class GuardOfPool {
     @Nullable
     JdbcFencingGuard guard() {
         boolean isOtherProduct =
-                pool != null && !pool.isWrapper() && pool.survey().state() == PoolState.OTHER_PRODUCT;
+                fence != null && !fence.isWrapper() && fence.access().state() == PoolState.OTHER_PRODUCT;
         return absence == null && !isOtherProduct ? guard : null;
     }
 

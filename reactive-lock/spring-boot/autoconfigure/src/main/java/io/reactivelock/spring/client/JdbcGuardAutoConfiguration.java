@@ -4,8 +4,10 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.client.StartUp.SchemaCheck;
-import io.reactivelock.spring.internal.FencedPools;
 import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.databases.SqlSchema;
+import io.reactivelock.spring.internal.pools.DataSourcePostProcessor;
+import io.reactivelock.spring.internal.pools.FencedPools;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
@@ -17,6 +19,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
@@ -25,6 +28,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 import reactor.core.publisher.Mono;
 
 /**
@@ -42,21 +46,28 @@ import reactor.core.publisher.Mono;
 @ConditionalOnBooleanProperty(name = "reactive-lock.fencing.enabled", matchIfMissing = true)
 @ConditionalOnBean(DataSource.class)
 @EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
-@Import({StartUp.DatabaseInitializationOrder.class, FencedPools.class})
+@Import(StartUp.DatabaseInitializationOrder.class)
 @ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 final class JdbcGuardAutoConfiguration {
+    @Bean(FencedPools.NAME)
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    static FencedPools fencedPools(Environment environment) {
+        return new FencedPools(environment);
+    }
+
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static FencedDataSources fencedDataSources(ConfigurableListableBeanFactory beans, FencedPools pools) {
-        return new FencedDataSources(
+    static DataSourcePostProcessor fencedDataSources(ConfigurableListableBeanFactory beans, FencedPools pools) {
+        return new DataSourcePostProcessor(
                 beans, pools, () -> beans.getBean(FencingGuardProperties.class).options());
     }
 
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
     @DependsOnDatabaseInitialization
-    GuardOfPool fencedPool(FencedDataSources sources, FencingGuardProperties properties, ReactiveLockProperties all) {
-        GuardOfPool pool = sources.main();
+    GuardOfPool fencedPool(DataSourcePostProcessor sources, FencingGuardProperties properties, ReactiveLockProperties all) {
+        GuardOfPool pool = GuardOfPool.mainOf(sources);
         pool.identify();
         // The general setting is ignored if the database has no guard.
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())
@@ -87,14 +98,14 @@ final class JdbcGuardAutoConfiguration {
     @Lazy(false)
     SmartInitializingSingleton jdbcGuardCompletion(
             GuardOfPool pool,
-            FencedDataSources sources,
+            DataSourcePostProcessor sources,
             FencingGuardProperties properties,
             ObjectProvider<FencingGuardObserver> observers) {
         return () -> {
             (pool.hasDefaultRoute() ? properties.enforce() : Map.<String, String>of())
                     .forEach((table, resource) -> StartUp.await(properties.enforcing(
                             table, Mono.fromRunnable(() -> pool.requireGuard().enforce(table, resource)))));
-            sources.observers.resolve(observers);
+            sources.reportTo(observers);
         };
     }
 

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.jdbc.JdbcLockBackend;
+import io.reactivelock.spring.internal.PropertyRule;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.kubernetes.KubernetesLockBackend;
+import io.reactivelock.spring.internal.StartupException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -7,6 +7,7 @@ import io.reactivelock.record.RecordStore;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.StartupException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;

@@ -2,13 +2,14 @@ package io.reactivelock.spring.client;
 
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.spring.internal.FencedPools;
 import io.reactivelock.spring.internal.LockUse;
-import io.reactivelock.spring.internal.Pool;
-import io.reactivelock.spring.internal.PoolProxies;
-import io.reactivelock.spring.internal.PoolReport;
-import io.reactivelock.spring.internal.PoolState;
-import io.reactivelock.spring.internal.Survey;
+import io.reactivelock.spring.internal.databases.SqlSchema;
+import io.reactivelock.spring.internal.pools.FencedPools;
+import io.reactivelock.spring.internal.pools.GuardAccess;
+import io.reactivelock.spring.internal.pools.PoolFence;
+import io.reactivelock.spring.internal.pools.PoolPostProcessor;
+import io.reactivelock.spring.internal.pools.PoolReport;
+import io.reactivelock.spring.internal.pools.PoolState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,7 @@ import reactor.util.Loggers;
  * and logs which pools are fenced. An application that fences nothing skips all that.
  */
 final class PoolStartUp implements SmartInitializingSingleton, ApplicationListener<ApplicationReadyEvent> {
-    private static final Logger LOG = Loggers.getLogger(FencedPools.class);
+    private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);
 
     /** Further pools are asked at their first use, so that the start does not open those of hundreds of tenants. */
     private static final int ASKED_AT_START = 16;
@@ -58,58 +59,58 @@ final class PoolStartUp implements SmartInitializingSingleton, ApplicationListen
     public void afterSingletonsInstantiated() {
         pools.start(beans.getBean(FencingGuardProperties.class).options(), this::setUp);
         if (LockUse.ofFence(beans)) {
-            drivers().forEach(PoolProxies::findOthers);
+            drivers().forEach(PoolPostProcessor::findOthers);
             forFirstPools(pools::setUp);
         }
     }
 
-    private Stream<PoolProxies<?>> drivers() {
-        return beans.getBeansOfType(PoolProxies.class, false, false).values().stream()
-                .map(driver -> (PoolProxies<?>) driver);
+    private Stream<PoolPostProcessor<?>> drivers() {
+        return beans.getBeansOfType(PoolPostProcessor.class, false, false).values().stream()
+                .map(driver -> (PoolPostProcessor<?>) driver);
     }
 
     /** A database that does not answer stops nothing. Its pool is set up at its first use under a lock. */
-    private void forFirstPools(Function<Pool, Mono<Void>> step) {
+    private void forFirstPools(Function<PoolFence, Mono<Void>> step) {
         StartUp.await(Flux.fromIterable(pools.all())
-                .filter(pool -> !pool.isWrapper() && pool.survey().state() != PoolState.EXCLUDED)
+                .filter(fence -> !fence.isWrapper() && fence.access().state() != PoolState.EXCLUDED)
                 .take(ASKED_AT_START)
-                .flatMap(pool -> step.apply(pool).onErrorResume(e -> !SqlSchema.GUARD.isMissing(e), e -> warn(pool, e)))
+                .flatMap(fence -> step.apply(fence).onErrorResume(e -> !SqlSchema.GUARD.isMissing(e), e -> warn(fence, e)))
                 .then());
     }
 
-    private static Mono<Void> warn(Pool pool, Throwable failure) {
+    private static Mono<Void> warn(PoolFence fence, Throwable failure) {
         return Mono.fromRunnable(() -> LOG.warn(
                 "Could not prepare the fence of the pool '{}': {}" + ". Check its database and the rights of its login",
-                pool.name(),
+                fence.name(),
                 String.valueOf(failure.getMessage())));
     }
 
     /** The main database is prepared by the auto-configured guard, where a failure stops the start. */
-    private Mono<Void> setUp(Pool pool) {
-        if (pool.role() == Pool.Role.MAIN || (!creates && enforced.isEmpty())) {
-            return pools.isInMemory() ? ask(pool) : Mono.empty();
+    private Mono<Void> setUp(PoolFence fence) {
+        if (fence.role() == PoolFence.Role.MAIN || (!creates && enforced.isEmpty())) {
+            return pools.isInMemory() ? ask(fence) : Mono.empty();
         }
         Mono<Void> enforce = Flux.fromIterable(enforced.entrySet())
                 .filter(table ->
-                        pool.role() == Pool.Role.TENANT && pool.survey().state() == PoolState.FENCED)
-                .concatMap(table -> pool.enforce(table.getKey(), table.getValue()))
+                        fence.role() == PoolFence.Role.TENANT && fence.access().state() == PoolState.FENCED)
+                .concatMap(table -> fence.enforce(table.getKey(), table.getValue()))
                 .then();
-        return ask(pool)
-                .then(Mono.defer(() -> needsSchema(pool) ? pool.createSchema().then(ask(pool)) : Mono.empty()))
+        return ask(fence)
+                .then(Mono.defer(() -> needsSchema(fence) ? fence.createSchema().then(ask(fence)) : Mono.empty()))
                 .then(enforce)
                 .onErrorResume(
-                        e -> e instanceof FencingGuardException failure && !failure.isTransient(), e -> warn(pool, e));
+                        e -> e instanceof FencingGuardException failure && !failure.isTransient(), e -> warn(fence, e));
     }
 
     /** The guard is not installed in a foreign database, but an installed one is kept up to date. */
-    private boolean needsSchema(Pool pool) {
-        Survey found = pool.survey();
-        boolean isMissing = found.state() == PoolState.NO_SCHEMA && pool.role() == Pool.Role.TENANT;
-        return creates && !pool.isWrapper() && !found.isReadOnly() && (isMissing || found.state() == PoolState.FENCED);
+    private boolean needsSchema(PoolFence fence) {
+        GuardAccess found = fence.access();
+        boolean isMissing = found.state() == PoolState.NO_SCHEMA && fence.role() == PoolFence.Role.TENANT;
+        return creates && !fence.isWrapper() && !found.isReadOnly() && (isMissing || found.state() == PoolState.FENCED);
     }
 
-    private static Mono<Void> ask(Pool pool) {
-        return pool.ask().timeout(LONGEST_QUESTION);
+    private static Mono<Void> ask(PoolFence fence) {
+        return fence.ask().timeout(LONGEST_QUESTION);
     }
 
     /** Runs at the end of the start, because the application's runners may create the schema. */
@@ -118,19 +119,19 @@ final class PoolStartUp implements SmartInitializingSingleton, ApplicationListen
         if (event.getApplicationContext().getBeanFactory() != beans || !LockUse.ofFence(beans)) {
             return;
         }
-        forFirstPools(pool -> ask(pool)
-                .then(Mono.defer(() -> pool.survey().state() == PoolState.FENCED && !pool.isWrapper()
-                        ? pool.verifySchema().doOnError(SqlSchema.GUARD::isMissing, e -> nameOutdated(pool))
+        forFirstPools(fence -> ask(fence)
+                .then(Mono.defer(() -> fence.access().state() == PoolState.FENCED && !fence.isWrapper()
+                        ? fence.verifySchema().doOnError(SqlSchema.GUARD::isMissing, e -> nameOutdated(fence))
                         : Mono.empty())));
-        drivers().forEach(PoolProxies::relatePools);
+        drivers().forEach(PoolPostProcessor::relatePools);
         report();
     }
 
-    private static void nameOutdated(Pool pool) {
+    private static void nameOutdated(PoolFence fence) {
         LOG.error(
                 "The guard's schema is outdated behind the pool '{}'. Update it, or name a pool that no locked code writes"
                         + " to in reactive-lock.fencing.exclude",
-                pool.name());
+                fence.name());
     }
 
     private void report() {
@@ -176,7 +177,7 @@ final class PoolStartUp implements SmartInitializingSingleton, ApplicationListen
         }
         boolean hasMainSchema = pools.all().stream()
                 .noneMatch(
-                        pool -> pool.role() == Pool.Role.MAIN && pool.survey().state() == PoolState.NO_SCHEMA);
+                        fence -> fence.role() == PoolFence.Role.MAIN && fence.access().state() == PoolState.NO_SCHEMA);
         return !hasMainSchema || beans.getBeanNamesForType(FencingGuard.class, true, false).length == 0;
     }
 }

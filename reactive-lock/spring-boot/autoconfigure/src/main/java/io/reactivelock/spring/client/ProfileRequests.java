@@ -3,6 +3,7 @@ package io.reactivelock.spring.client;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.client.ReactiveLockProperties.Terms;
+import io.reactivelock.spring.internal.PropertyRule;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.spring.internal.PropertyRule;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -5,6 +5,8 @@ import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.client.ReactiveLockProperties.WarmUp;
 import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.StartupException;
+import io.reactivelock.spring.internal.databases.SqlSchema;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;

@@ -2,7 +2,8 @@ package io.reactivelock.spring.fenced;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.spring.internal.FencedPools;
+import io.reactivelock.spring.internal.pools.ConnectionFactoryPostProcessor;
+import io.reactivelock.spring.internal.pools.FencedPools;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -10,10 +11,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 import org.springframework.data.r2dbc.repository.support.R2dbcRepositoryFactoryBean;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
@@ -36,7 +38,6 @@ import org.springframework.transaction.ReactiveTransactionManager;
         })
 @ConditionalOnClass({R2dbcFencingGuard.class, DatabaseClient.class, ReactiveTransactionManager.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@Import(FencedPools.class)
 public final class FencedAutoConfiguration {
     /** Called by Spring. */
     FencedAutoConfiguration() {}
@@ -47,11 +48,18 @@ public final class FencedAutoConfiguration {
         return new RefusalTranslator();
     }
 
+    @Bean(FencedPools.NAME)
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    static FencedPools fencedPools(Environment environment) {
+        return new FencedPools(environment);
+    }
+
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static FencedConnectionFactories fencedConnectionFactories(
+    static ConnectionFactoryPostProcessor fencedConnectionFactories(
             ConfigurableListableBeanFactory beans, FencedPools pools) {
-        return new FencedConnectionFactories(beans, pools);
+        return new ConnectionFactoryPostProcessor(beans, pools);
     }
 
     /**

@@ -8,8 +8,9 @@ import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spring.internal.FencedPools;
-import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.OptionalClasses;
+import io.reactivelock.spring.internal.pools.FencedPools;
+import io.reactivelock.spring.internal.pools.PoolState;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,8 +46,8 @@ final class AdvancingClients {
 
     private static boolean isFenced(FencingGuard guard, FencedPools pools) {
         return pools.all().stream()
-                .anyMatch(pool -> pool.survey().state() == PoolState.FENCED
-                        && pool.guard().equals(guard));
+                .anyMatch(fence -> fence.access().state() == PoolState.FENCED
+                        && fence.guard().equals(guard));
     }
 
     private BlockingLockClient create(FencingGuard guard) {

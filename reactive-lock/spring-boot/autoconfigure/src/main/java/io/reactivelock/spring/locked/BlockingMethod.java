@@ -1,6 +1,7 @@
 package io.reactivelock.spring.locked;
 
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.spring.internal.orm.OrmSessions;
 import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.util.List;
 import java.util.Optional;
@@ -37,11 +38,11 @@ record BlockingMethod(
         ThreadTransactions.endAdmission();
         try {
             Optional<Object> value = result.proceed(call);
-            ThreadSessions.flushBeforeRelease();
+            OrmSessions.flushBeforeRelease();
             return value;
         } finally {
             if (ThreadLeases.all().size() == wanted.size()) { // the outer code of a re-entry may still use them
-                ThreadSessions.returnConnections();
+                OrmSessions.returnConnections();
             }
         }
     }

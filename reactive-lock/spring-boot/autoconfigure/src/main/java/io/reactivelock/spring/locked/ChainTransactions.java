@@ -1,5 +1,6 @@
 package io.reactivelock.spring.locked;
 
+import io.reactivelock.spring.internal.OptionalClasses;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;

@@ -4,6 +4,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.locked.ProxyChecker.EarlyBeanChecker;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.Advisor;

@@ -5,6 +5,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

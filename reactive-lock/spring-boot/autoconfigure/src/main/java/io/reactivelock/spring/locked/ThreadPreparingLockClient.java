@@ -6,6 +6,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.spring.internal.orm.OrmSessions;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -39,7 +40,7 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
         Lease outer = request.isReentrant() ? HeldLock.current(lock).orElse(null) : null;
         if (outer != null && outer.isValid()) {
             if (Lease.current(ThreadLeases.ownContext(), lock).isEmpty()) {
-                ThreadSessions.forgetEarlierReads(lock); // a branch has read before its turn
+                OrmSessions.forgetEarlierReads(lock); // a branch has read before its turn
             }
             KeptTurn turn = keptTurn(outer);
             return turn == null
@@ -53,7 +54,7 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
                     lock, TransactionSynchronizationManager.getCurrentTransactionName()));
             return outer == null ? refusal : outer.failIfLost().then(refusal);
         }
-        ThreadSessions.forgetEarlierReads(lock);
+        OrmSessions.forgetEarlierReads(lock);
         return acquire;
     }
 

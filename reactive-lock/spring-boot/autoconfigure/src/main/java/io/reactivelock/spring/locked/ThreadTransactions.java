@@ -2,6 +2,7 @@ package io.reactivelock.spring.locked;
 
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.spring.internal.OptionalClasses;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

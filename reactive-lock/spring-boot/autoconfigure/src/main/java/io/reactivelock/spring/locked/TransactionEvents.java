@@ -1,5 +1,6 @@
 package io.reactivelock.spring.locked;
 
+import io.reactivelock.spring.internal.orm.OrmSessions;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
@@ -36,7 +37,7 @@ final class TransactionEvents implements BeanPostProcessor, TransactionExecution
     public void beforeCommit(TransactionExecution transaction) {
         if (transaction.isNewTransaction() && TransactionSynchronizationManager.isSynchronizationActive()) {
             if (!transaction.isReadOnly()) {
-                ThreadSessions.beforeCommit();
+                OrmSessions.beforeCommit();
             }
             TransactionSynchronizationManager.registerSynchronization(new Commit());
         }

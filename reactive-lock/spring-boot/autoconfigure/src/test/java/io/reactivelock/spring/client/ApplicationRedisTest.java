@@ -11,6 +11,8 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslVerifyMode;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.resource.ClientResources;
+import io.reactivelock.spring.internal.StartupException;
+import io.reactivelock.spring.internal.redis.LockRedisClient;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Objects;

@@ -11,6 +11,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientDisposedException;
 import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
+import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.testservers.Ports;
 import io.reactivelock.testservers.RedisServer;
 import java.time.Duration;

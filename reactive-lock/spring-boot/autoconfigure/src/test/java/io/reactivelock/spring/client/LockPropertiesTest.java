@@ -9,6 +9,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockProfiles;
+import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;

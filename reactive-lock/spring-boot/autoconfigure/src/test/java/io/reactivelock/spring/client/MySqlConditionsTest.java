@@ -10,6 +10,7 @@ import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.Ports;
 import java.time.Duration;

@@ -9,6 +9,7 @@ import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.client.StartUp.LockWarmUp;
+import io.reactivelock.spring.internal.redis.LockRedisClient;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.shapes;
 
-import io.reactivelock.spring.internal.PoolReport;
-import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.pools.PoolReport;
+import io.reactivelock.spring.internal.pools.PoolState;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;

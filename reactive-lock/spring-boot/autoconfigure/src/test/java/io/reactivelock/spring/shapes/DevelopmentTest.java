@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.pools.PoolState;
 import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;

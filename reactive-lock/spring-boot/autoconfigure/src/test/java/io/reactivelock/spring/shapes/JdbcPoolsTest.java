@@ -9,7 +9,7 @@ import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.pools.PoolState;
 import io.reactivelock.spring.shapes.JdbcShop.Router;
 import io.reactivelock.testservers.Ports;
 import io.reactivelock.testservers.PostgresCopy;

@@ -7,7 +7,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.Locked;
-import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.pools.PoolState;
 import io.reactivelock.spring.shapes.JdbcShop.Router;
 import io.reactivelock.spring.shapes.JdbcShop.Sales;
 import java.sql.Connection;

@@ -9,7 +9,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Result;
-import io.reactivelock.spring.internal.PoolState;
+import io.reactivelock.spring.internal.pools.PoolState;
 import io.reactivelock.spring.shapes.R2dbcShop.Router;
 import io.reactivelock.spring.shapes.R2dbcShop.Sales;
 import io.reactivelock.testservers.PostgresCopy;

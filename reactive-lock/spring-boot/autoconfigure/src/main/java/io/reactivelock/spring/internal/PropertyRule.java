@@ -1,0 +1,73 @@
+package io.reactivelock.spring.internal;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/** Validation of property values. Each exception names the property, its value and the violated rule. */
+public final class PropertyRule {
+    private PropertyRule() {}
+
+    /**
+     * Passes a value to a validating setter.
+     *
+     * @param name the property's canonical name
+     * @param value the bound value
+     * @param setter throws for an invalid value, with the rule as its message
+     */
+    public static <T> T apply(String name, Object value, Supplier<T> setter) {
+        try {
+            return setter.get();
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw broken(name, value, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    public static InvalidConfigurationPropertyValueException broken(String name, Object value, String rule, Throwable cause) {
+        var broken = new InvalidConfigurationPropertyValueException(name, value, sentence(rule));
+        // This constructor fixes the cause at null, so initCause would throw.
+        broken.addSuppressed(cause);
+        return broken;
+    }
+
+    private static String sentence(String rule) {
+        return Character.toUpperCase(rule.charAt(0)) + rule.substring(1) + (rule.endsWith(".") ? "" : ".");
+    }
+
+    /**
+     * Condition that rejects invalid boolean properties. Boot's conditions treat every value except {@code true} as
+     * off, so a typo or an empty variable would silently disable locking or fencing.
+     */
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    public static final class ValidSwitches implements Condition {
+        private static final Set<String> VALID = Set.of("true", "false", "off", "no", "0");
+
+        /** Defaults by property name. An empty value is accepted only if the default is false. */
+        private static final Map<String, Boolean> DEFAULTS = Map.of(
+                "reactive-lock.enabled", true,
+                "reactive-lock.fencing.enabled", true,
+                "reactive-lock.fencing.transactions", false,
+                "reactive-lock.mdc.enabled", true,
+                "reactive-lock.web.problem-details", true);
+
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            DEFAULTS.forEach((property, isOn) -> {
+                String value = context.getEnvironment().getProperty(property, String.valueOf(isOn));
+                boolean isDefault = value.isEmpty() && !isOn;
+                if (!isDefault && !VALID.contains(value.toLowerCase(Locale.ROOT))) {
+                    throw new InvalidConfigurationPropertyValueException(
+                            property, value, "The value must be true or false.");
+                }
+            });
+            return true;
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package io.reactivelock.spring.internal.databases;
+
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.mysql.MySqlFencingGuard;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.StartupException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Factory of guards for the application's database. MySQL and MariaDB have a guard only if the application adds
+ * {@code fencing-guard-mysql}. Without it, the starter leaves these databases alone.
+ */
+public record Guards(ConnectionFactory pool, @Nullable ClassLoader loader) {
+    public static final String MYSQL_GUARD = "io.reactivelock.fencing.mysql.MySqlFencingGuard";
+
+    public Guards {
+        pool = OwnFactories.forGuard(pool);
+    }
+
+    public boolean areAvailable() {
+        return SqlDatabase.POSTGRESQL.isBehind(pool)
+                || (SqlDatabase.MYSQL.isBehind(pool) && ClassUtils.isPresent(MYSQL_GUARD, loader));
+    }
+
+    /**
+     * @throws StartupException if the database has no guard
+     */
+    public R2dbcFencingGuard create(FencingGuardOptions options) {
+        boolean isMySql = SqlDatabase.MYSQL.isBehind(pool);
+        if (!areAvailable()) {
+            String database = pool.getMetadata().getName();
+            throw isMySql ? StartupException.noMySqlGuard(database) : StartupException.otherDatabaseForGuard(database);
+        }
+        return isMySql ? MySql.create(pool, options) : R2dbcFencingGuard.create(pool, options);
+    }
+
+    /** A class of its own, so that the JVM loads the optional guard only on demand. */
+    private static final class MySql {
+        static R2dbcFencingGuard create(ConnectionFactory pool, FencingGuardOptions options) {
+            return MySqlFencingGuard.create(pool, options);
+        }
+    }
+}

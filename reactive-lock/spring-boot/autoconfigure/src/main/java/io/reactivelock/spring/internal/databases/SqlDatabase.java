@@ -1,0 +1,42 @@
+package io.reactivelock.spring.internal.databases;
+
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.spring.internal.StartupException;
+
+/** The databases that can hold the locks and the guard. */
+public enum SqlDatabase {
+    POSTGRESQL("PostgreSQL", "postgresql"),
+    MYSQL("MySQL or MariaDB", "mysql");
+
+    private final String title;
+    private final String id;
+
+    SqlDatabase(String title, String id) {
+        this.title = title;
+        this.id = id;
+    }
+
+    public String title() {
+        return title;
+    }
+
+    /** Returns the name of the database in artifacts, packages and properties. */
+    String id() {
+        return id;
+    }
+
+    /** The drivers for MySQL and MariaDB each report their own name, whichever server they connect to. */
+    public boolean isBehind(ConnectionFactory pool) {
+        String driver = pool.getMetadata().getName();
+        return this == MYSQL ? driver.equals("MySQL") || driver.equals("MariaDB") : driver.equals("PostgreSQL");
+    }
+
+    /** Returns the factory for the locks if the pool connects to this database, and throws otherwise. */
+    public ConnectionFactory requireForLocks(ConnectionFactory pool) {
+        if (!isBehind(pool)) {
+            throw StartupException.otherDatabaseForLocks(
+                    title, id, pool.getMetadata().getName());
+        }
+        return OwnFactories.forLocks(pool);
+    }
+}

@@ -1,0 +1,197 @@
+package io.reactivelock.spring.internal.databases;
+
+import io.r2dbc.spi.R2dbcException;
+import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spi.LockBackend;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * The two SQL schemas of this library, with their startup checks and the explanation of their errors. An application
+ * may have the classes of only one, so each method uses either the lock backend or the guard.
+ */
+public enum SqlSchema {
+    LOCKS(
+            "the locks",
+            "reactive-lock.%s.initialize-schema",
+            "io/reactivelock/%s/reactive_lock.sql",
+            "reactive-lock-%s"),
+    GUARD(
+            "the fencing guard",
+            "reactive-lock.fencing.initialize-schema",
+            "io/reactivelock/fencing/%s/fencing_guard.sql",
+            "fencing-guard-%s");
+
+    /** Applications configure this logger by its released name. */
+    private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.client.SqlSchema");
+
+    /** Codes for an undefined column: PostgreSQL's SQLSTATE, then MySQL's error number, as in the sets below. */
+    private static final Set<String> UNDEFINED_COLUMN = Set.of("42703", "1054");
+
+    /** Codes for an undefined table, and an undefined function or procedure. */
+    private static final Set<String> UNDEFINED = Set.of("42P01", "42883", "1146", "1305");
+
+    /** Codes for a missing privilege, and each PostgreSQL schema's own state for "not the owner". */
+    private static final Set<String> FORBIDDEN = Set.of("42501", "FG009", "RL003", "1044", "1142", "1227", "1370");
+
+    private static final boolean HAS_R2DBC =
+            ClassUtils.isPresent("io.r2dbc.spi.R2dbcException", SqlSchema.class.getClassLoader());
+
+    private final String owner;
+    private final String property;
+    private final String script;
+    private final String artifact;
+
+    /**
+     * In the last three parameters, {@code %s} stands for {@link SqlDatabase#id()}.
+     *
+     * @param owner the part of the library that needs the schema
+     * @param property the property that creates the schema
+     * @param script the resource that creates the schema, which Flyway and Liquibase can also run
+     * @param artifact the artifact that contains the script
+     */
+    SqlSchema(String owner, String property, String script, String artifact) {
+        this.owner = owner;
+        this.property = property;
+        this.script = script;
+        this.artifact = artifact;
+    }
+
+    public String script(SqlDatabase database) {
+        return script.formatted(database.id());
+    }
+
+    private String artifact(SqlDatabase database) {
+        return artifact.formatted(database.id()) + (this == GUARD && database == SqlDatabase.MYSQL ? "-sql" : "");
+    }
+
+    /** Adds the prefix by which {@link #analyze} recognises a failed creation of the lock schema. */
+    public static Mono<Void> creatingForLocks(Mono<Void> createSchema) {
+        return createSchema.onErrorMap(
+                LockBackendException.class,
+                failure -> new LockBackendException(
+                        "", failure.kind(), "createSchema: " + failure.getMessage(), failure.getCause()));
+    }
+
+    /** Fails if any part of the lock schema is missing. */
+    public static Mono<Void> requireForLocks(LockBackend backend) {
+        // Releases nothing, because no lease has this holder.
+        return backend.release("reactive-lock:schema", new Holder(0, 0))
+                .then()
+                .onErrorResume(failure -> !LOCKS.isMissing(failure), LOCKS::warn);
+    }
+
+    /** Fails if the guard's schema is absent or outdated, so that a rolling deployment keeps its working instances. */
+    public static Mono<Void> requireForGuard(Mono<Void> verifySchema) {
+        return verifySchema.onErrorResume(failure -> !GUARD.isMissing(failure), GUARD::warn);
+    }
+
+    /** Emits whether the guard's schema exists, in any version. Fails if the database does not reply. */
+    public static Mono<Boolean> existsForGuard(R2dbcFencingGuard guard) {
+        return guard.verifySchema()
+                .thenReturn(true)
+                .onErrorResume(GUARD::isMissing, failure -> Mono.just(!isGuardAbsent(failure)))
+                // broken triggers in MySQL, which only a guard can repair
+                .onErrorReturn(failure -> String.valueOf(failure.getMessage()).endsWith("call enforce again"), true);
+    }
+
+    /** Only logs the error of a check, because the database may recover a moment later. */
+    private Mono<Void> warn(Throwable failure) {
+        return Mono.fromRunnable(
+                () -> LOG.warn("Could not verify the schema of " + owner + ": " + failure.getMessage()));
+    }
+
+    /** Returns whether a part of the schema is missing. The guard's message then mentions createSchema(). */
+    public boolean isMissing(Throwable failure) {
+        String code = code(failure);
+        if (this == LOCKS) {
+            return failure instanceof LockBackendException
+                    && (UNDEFINED.contains(code) || UNDEFINED_COLUMN.contains(code));
+        }
+        return failure instanceof FencingGuardException
+                && (UNDEFINED.contains(code) || failure.getCause() == null)
+                && String.valueOf(failure.getMessage()).contains("createSchema()");
+    }
+
+    /** Returns whether the guard's main table is missing. All other object names start with {@code fencing_guard_}. */
+    private static boolean isGuardAbsent(Throwable failure) {
+        return GUARD.isMissing(failure) && !String.valueOf(failure.getMessage()).contains("fencing_guard_");
+    }
+
+    /** Explains a schema that is missing or could not be created. Returns null for any other error. */
+    public @Nullable FailureAnalysis analyze(Throwable failure) {
+        SqlDatabase database = isOfMySql(failure) ? SqlDatabase.MYSQL : SqlDatabase.POSTGRESQL;
+        boolean isOfJdbc =
+                Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(SQLException.class::isInstance);
+        String byTheOwner = "let Flyway, Liquibase or an SQL client run the resource " + script(database) + " of "
+                + artifact(database) + " as the owner of the schema";
+        if (isMissing(failure)) {
+            return new FailureAnalysis(
+                    "The schema of " + owner + " is missing or outdated: " + failure.getMessage() + ".",
+                    "Set reactive-lock.initialize-schema=always, or " + byTheOwner + ". In tests and development,"
+                            + " reactive-lock.store=memory needs no schema.",
+                    failure);
+        }
+        if (FORBIDDEN.contains(code(failure))) {
+            return new FailureAnalysis(
+                    "The application's database user lacks a permission for the schema of " + owner + ": "
+                            + failure.getMessage() + ".",
+                    "Set " + property.formatted(isOfJdbc ? "jdbc" : database.id()) + "=never, and " + byTheOwner + ".",
+                    failure);
+        }
+        return String.valueOf(failure.getMessage()).contains("createSchema")
+                ? new FailureAnalysis(
+                        "The schema of " + owner + " could not be created: " + failure.getMessage() + ".",
+                        isRejectedByFilter(failure)
+                                ? "A filter of the pool, such as Druid's wall, has rejected the script. Set "
+                                        + property.formatted("jdbc") + "=never, and " + byTheOwner + ". The filter"
+                                        + " must also allow several statements in one text, and CALL."
+                                : "Check that the server is running, and check the address, database, user and password"
+                                        + " in spring.r2dbc.* or spring.datasource.*.",
+                        failure)
+                : null;
+    }
+
+    private static boolean isRejectedByFilter(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(cause -> String.valueOf(cause.getMessage()).contains("sql injection violation"));
+    }
+
+    /** Returns MySQL's error number, because its SQLSTATEs are too coarse, or else the SQLSTATE. */
+    private static String code(Throwable failure) {
+        SQLException reply = reply(failure);
+        if (reply == null) {
+            return "";
+        }
+        return isOfMySql(failure) ? Integer.toString(reply.getErrorCode()) : Objects.toString(reply.getSQLState(), "");
+    }
+
+    /** PostgreSQL has no error numbers. A guard that finds a gap without an error of the server names PostgreSQL. */
+    private static boolean isOfMySql(Throwable failure) {
+        SQLException reply = reply(failure);
+        return failure.getCause() == null
+                ? !String.valueOf(failure.getMessage()).contains("script for PostgreSQL")
+                : reply != null && reply.getErrorCode() > 0;
+    }
+
+    /** Returns the server's error in the form of JDBC, whichever driver has received it. */
+    private static @Nullable SQLException reply(Throwable failure) {
+        if (failure.getCause() instanceof SQLException reply) {
+            return reply;
+        }
+        return HAS_R2DBC && failure.getCause() instanceof R2dbcException reply
+                ? new SQLException(reply.getMessage(), reply.getSqlState(), reply.getErrorCode())
+                : null;
+    }
+}

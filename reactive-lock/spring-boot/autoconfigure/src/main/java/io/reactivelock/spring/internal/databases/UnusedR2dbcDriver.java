@@ -1,0 +1,40 @@
+package io.reactivelock.spring.internal.databases;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanClassLoaderAware;
+import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
+import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
+import org.springframework.context.EnvironmentAware;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Filter that keeps an application's {@code DataSource} on Boot 3. The starter brings an R2DBC driver, for which Boot 3
+ * would demand a URL and turn the {@code DataSource} off. Boot 4 does so only with its own starter for R2DBC.
+ */
+final class UnusedR2dbcDriver implements AutoConfigurationImportFilter, EnvironmentAware, BeanClassLoaderAware {
+    private static final String OF_BOOT_3 = "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration";
+
+    private boolean hasUrl;
+    private boolean hasR2dbcStarter;
+
+    @Override
+    public void setEnvironment(Environment environment) {
+        hasUrl = environment.containsProperty("spring.r2dbc.url");
+    }
+
+    @Override
+    public void setBeanClassLoader(ClassLoader loader) {
+        hasR2dbcStarter = ClassUtils.isPresent("org.springframework.r2dbc.core.DatabaseClient", loader)
+                || ClassUtils.isPresent("io.r2dbc.pool.ConnectionPool", loader);
+    }
+
+    @Override
+    public boolean[] match(@Nullable String[] configurations, AutoConfigurationMetadata metadata) {
+        boolean[] matches = new boolean[configurations.length];
+        for (int i = 0; i < matches.length; i++) {
+            matches[i] = hasUrl || hasR2dbcStarter || !OF_BOOT_3.equals(configurations[i]);
+        }
+        return matches;
+    }
+}

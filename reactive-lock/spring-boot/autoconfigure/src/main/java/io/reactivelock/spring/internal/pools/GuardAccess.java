@@ -1,0 +1,74 @@
+package io.reactivelock.spring.internal.pools;
+
+import io.reactivelock.sql.internal.ProductNames;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A database's own answer to the question whether a connection can be fenced.
+ *
+ * @param database the name of the database, or empty if nobody has asked
+ */
+public record GuardAccess(PoolState state, boolean isReadOnly, String database) {
+    /** Both queries reply with one text: 1 for a read-only session, the access to the guard from 0 to 3, and a name. */
+    private static final String OF_POSTGRES = """
+            SELECT pg_catalog.concat(pg_catalog.current_setting('transaction_read_only')::pg_catalog.bool::pg_catalog.int4,
+              CASE WHEN guard IS NULL THEN 0 WHEN pg_catalog.has_table_privilege(guard, 'UPDATE') THEN 3
+                WHEN pg_catalog.has_table_privilege(guard, 'SELECT') THEN 2 ELSE 1 END, pg_catalog.current_database())
+            FROM pg_catalog.to_regclass('fencing_guard') AS guard""";
+
+    /** The views list only the objects on which the login has a right. */
+    private static final String OF_MYSQL = """
+            SELECT CONCAT(IF(CAST(@@global.read_only AS CHAR) IN ('0', 'OFF') AND NOT @@global.innodb_read_only, '0', '1'),
+              CASE WHEN NOT EXISTS (SELECT 1 FROM information_schema.tables
+                  WHERE table_schema = DATABASE() AND table_name = 'fencing_guard') THEN '0'
+                WHEN EXISTS (SELECT 1 FROM information_schema.routines
+                  WHERE routine_schema = DATABASE() AND routine_name = 'fencing_guard_advance') THEN '3'
+                ELSE '2' END, COALESCE(DATABASE(), ''))""";
+
+    /** Returns a state that needs no question. */
+    public static GuardAccess of(PoolState state) {
+        return new GuardAccess(state, false, "");
+    }
+
+    /** Returns the query for a product, or null if the guard does not know that product. */
+    public static @Nullable String query(String product) {
+        if (isMySql(product)) {
+            return OF_MYSQL;
+        }
+        return product.toLowerCase(Locale.ROOT).contains("postgresql") ? OF_POSTGRES : null;
+    }
+
+    /** Returns the query for the token that a replica shows, as a text. The guard's own calls refuse a replica. */
+    public static String tokenQuery(String product, String lock) {
+        String name = HexFormat.of().formatHex(lock.getBytes(StandardCharsets.UTF_8));
+        return "SELECT concat(coalesce(max(token), 0)) FROM fencing_guard WHERE resource = "
+                + (isMySql(product) ? "x'%s'" : "convert_from(decode('%s', 'hex'), 'UTF8')").formatted(name);
+    }
+
+    private static boolean isMySql(String product) {
+        return ProductNames.isMySql(product.toLowerCase(Locale.ROOT));
+    }
+
+    /**
+     * Reads the reply to {@link #query}.
+     *
+     * @param isDeclaredReadOnly whether the pool lends its connections as read-only
+     */
+    public static GuardAccess parse(String reply, boolean isDeclaredReadOnly) {
+        boolean isReadOnly = isDeclaredReadOnly || reply.charAt(0) == '1';
+        PoolState state = switch (reply.charAt(1)) {
+            case '0' -> PoolState.NO_SCHEMA;
+            case '1' -> PoolState.NO_RIGHT;
+            case '2' -> isReadOnly ? PoolState.REPLICA : PoolState.NO_RIGHT;
+            default -> isReadOnly ? PoolState.REPLICA : PoolState.FENCED;
+        };
+        return new GuardAccess(state, isReadOnly, reply.substring(2));
+    }
+
+    GuardAccess with(PoolState other) {
+        return new GuardAccess(other, isReadOnly, database);
+    }
+}

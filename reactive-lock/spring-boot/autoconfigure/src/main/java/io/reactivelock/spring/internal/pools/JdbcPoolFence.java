@@ -1,0 +1,254 @@
+package io.reactivelock.spring.internal.pools;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.blocking.internal.WrappedBorrow;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
+import io.reactivelock.sql.internal.pools.PlainSources;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/**
+ * One {@link DataSource} with its guard. A plain pool fences its own connections. Any other source may be a wrapper or a
+ * router: it fences only the connections that no fence below has seen, and asks each of their databases by itself.
+ */
+final class JdbcPoolFence extends PoolFence {
+    private final DataSource source;
+    private final FencedPools pools;
+    private final boolean isOneDatabase;
+    private final Supplier<JdbcFencingGuard> guard;
+    private final SpringDataSources spring;
+
+    /** The answer of each address behind a source that is not plain. */
+    private final Map<String, GuardAccess> places = new ConcurrentHashMap<>();
+
+    /** The sessions that are known to be no standby's, in a pool that may mix servers. */
+    private final Set<Connection> fencedSessions =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    /** Fences the targets that a router has gained, and tells whether there were any. */
+    private volatile BooleanSupplier fenceNewTargets = () -> false;
+
+    JdbcPoolFence(
+            String name,
+            DataSource source,
+            FencedPools pools,
+            SpringDataSources spring,
+            Supplier<FencingGuardOptions> options) {
+        super(name);
+        this.source = source;
+        this.pools = pools;
+        this.spring = spring;
+        this.isOneDatabase = PlainSources.includes(source);
+        this.guard = SingletonSupplier.of(() -> JdbcFencingGuard.create(source, options.get()));
+    }
+
+    DataSource source() {
+        return source;
+    }
+
+    void wraps(BooleanSupplier fenceTargets) {
+        noteWrapper();
+        fenceNewTargets = fenceTargets;
+    }
+
+    @Override
+    public JdbcFencingGuard guard() {
+        return guard.get();
+    }
+
+    /** Lends a connection in the place of the source's own method, which has no arguments or a login. */
+    Connection lend(@Nullable Object[] login) throws SQLException {
+        WrappedBorrow.serve(source);
+        PoolState state = access().state();
+        if (isOneDatabase && state == PoolState.FENCED && login.length == 0 && !mayMixServers()) {
+            return guard().dataSource().getConnection();
+        }
+        if (state == PoolState.EXCLUDED) {
+            return borrow(login);
+        }
+        List<BoundLease> leases = ThreadLeases.fencedBy(source);
+        if (isOneDatabase) {
+            if (!leases.isEmpty()) {
+                await(pools.setUp(this));
+            }
+            return judged(borrow(login), leases);
+        }
+        Connection connection;
+        try (WrappedBorrow borrow = WrappedBorrow.begin(source)) {
+            connection = leases.isEmpty() ? borrow(login) : spring.asWriter(() -> borrow(login));
+            if (borrow.isServed() || (isWrapper() && spring.isDeferred(connection))) {
+                noteWrapper();
+                return connection;
+            }
+        }
+        if (fenceNewTargets.getAsBoolean()) {
+            connection.close();
+            return lend(login);
+        }
+        return judged(connection, leases);
+    }
+
+    private Connection borrow(@Nullable Object[] login) throws SQLException {
+        return login.length == 0 ? source.getConnection() : source.getConnection((String) login[0], (String) login[1]);
+    }
+
+    private Connection judged(Connection connection, List<BoundLease> leases) throws SQLException {
+        GuardAccess found;
+        try {
+            found = accessOf(connection, !leases.isEmpty());
+        } catch (SQLException | RuntimeException e) {
+            try (connection) {
+                throw e;
+            }
+        }
+        if (found.state() == PoolState.FENCED) {
+            return guard().fenced(connection);
+        }
+        if (leases.isEmpty()) {
+            return connection;
+        }
+        if (!isOneDatabase || !found.state().isReplica()) {
+            lendsUnfenced(found.state().isReplica() ? GuardAccess.of(PoolState.LONE_REPLICA) : found);
+            return connection;
+        }
+        Map<String, FencingToken> tokens = new TreeMap<>();
+        leases.forEach(bound -> tokens.put(bound.lease().name(), bound.lease().token()));
+        ReplicaConnection replica = new ReplicaConnection(connection);
+        try {
+            await(pools.caughtUp(this, found, tokens, replica::shownToken));
+        } catch (SQLException | RuntimeException e) {
+            replica.giveUp();
+            throw e;
+        }
+        return connection;
+    }
+
+    /** A holder asks again wherever the answer may have changed, so that no write stays unchecked for long. */
+    private GuardAccess accessOf(Connection connection, boolean isUnderLease) throws SQLException {
+        if (spring.isDeferred(connection) && !isOneDatabase) {
+            note(GuardAccess.of(PoolState.HIDDEN));
+            return access();
+        }
+        String place = isOneDatabase ? "" : String.valueOf(connection.getMetaData().getURL());
+        GuardAccess known = places.get(place);
+        if (isStrict() && (known == null || known.state().mayChange())) {
+            known = GuardAccess.of(JdbcFencingGuard.supports(connection) ? PoolState.FENCED : PoolState.OTHER_PRODUCT);
+        } else if (known == null || (isUnderLease && known.state().mayChange())) {
+            known = query(connection);
+        }
+        places.put(place, known);
+        note(known);
+        return isUnderLease && isOneDatabase && mayMixServers() && known.state() == PoolState.FENCED
+                ? ofSession(connection, known)
+                : known;
+    }
+
+    private GuardAccess ofSession(Connection connection, GuardAccess ofPool) throws SQLException {
+        Connection session = JdbcConnections.ofDriver(connection);
+        GuardAccess own = fencedSessions.contains(session) ? ofPool : query(connection);
+        if (own.state().isReplica()) {
+            return own;
+        }
+        fencedSessions.add(session);
+        return ofPool;
+    }
+
+    /** A holder on the main pool fails without the guard's schema, instead of running unfenced. */
+    private boolean isStrict() {
+        return role() == Role.MAIN && isOneDatabase && !pools.isInMemory();
+    }
+
+    private static GuardAccess query(Connection connection) throws SQLException {
+        String sql = GuardAccess.query(connection.getMetaData().getDatabaseProductName());
+        if (sql == null) {
+            return GuardAccess.of(PoolState.OTHER_PRODUCT);
+        }
+        return GuardAccess.parse(text(connection, sql), connection.isReadOnly());
+    }
+
+    static String text(Connection connection, String query) throws SQLException {
+        String reply;
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(query)) {
+            rows.next();
+            reply = rows.getString(1);
+        }
+        if (!connection.getAutoCommit()) {
+            connection.rollback();
+        }
+        return reply;
+    }
+
+    private static void await(Mono<Void> step) throws SQLException {
+        try {
+            BlockingCalls.awaitUninterruptibly(step);
+        } catch (FencingException e) {
+            throw new SQLException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public Mono<Void> ask() {
+        return blocking(() -> {
+            try (WrappedBorrow borrow = WrappedBorrow.begin(source);
+                    Connection connection = source.getConnection()) {
+                if (borrow.isServed() && !isOneDatabase) {
+                    noteWrapper();
+                } else if (accessOf(connection, true).state() == PoolState.FENCED && isStrict()) {
+                    note(new GuardAccess(PoolState.FENCED, false, query(connection).database()));
+                }
+            }
+        });
+    }
+
+    @Override
+    public Mono<Void> createSchema() {
+        return blocking(() -> guard().createSchema());
+    }
+
+    @Override
+    public Mono<Void> verifySchema() {
+        return blocking(() -> guard().verifySchema());
+    }
+
+    @Override
+    public Mono<Void> enforce(String table, String resource) {
+        return blocking(() -> guard().enforce(table, resource));
+    }
+
+    @FunctionalInterface
+    private interface Step {
+        void run() throws SQLException;
+    }
+
+    private static Mono<Void> blocking(Step step) {
+        return Mono.fromCallable(() -> {
+                    step.run();
+                    return true;
+                })
+                .subscribeOn(Schedulers.boundedElastic())
+                .then();
+    }
+}

@@ -1,0 +1,206 @@
+package io.reactivelock.spring.internal.pools;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
+import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.drivers.MySqlDrivers;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
+import java.util.Collections;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.reactivestreams.Publisher;
+import org.springframework.transaction.reactive.TransactionContext;
+import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * One {@link ConnectionFactory}, which checks the fenced leases of its borrowers. A lease that another pool's guard has
+ * fenced advances here at its first connection. Spring's router checks only the connections that no fence below has seen.
+ * (E23)
+ */
+final class R2dbcPoolFence extends PoolFence {
+    private final ConnectionFactory factory;
+    private final FencedPools pools;
+    private final CheckedConnections checked;
+    private final boolean isOneDatabase;
+    private final Supplier<R2dbcFencingGuard> guard;
+
+    /** The sessions that are known to see a guard, behind a factory that may route or mix servers. */
+    private final Set<Connection> fencedSessions =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    /** Fences the targets that a router has gained, and tells whether there were any. */
+    private volatile BooleanSupplier fenceNewTargets = () -> false;
+
+    R2dbcPoolFence(String name, ConnectionFactory factory, FencedPools pools) {
+        super(name);
+        this.factory = factory;
+        this.pools = pools;
+        // Spring can lose a connection that it has borrowed in the context of a transaction.
+        this.checked = new CheckedConnections(factory, context -> context.getOrDefault(TransactionContext.class, null));
+        this.isOneDatabase = CheckedConnections.isOneDatabase(factory);
+        this.guard = SingletonSupplier.of(() -> R2dbcFencingGuard.create(factory, pools.options()));
+    }
+
+    void routes(BooleanSupplier fenceTargets) {
+        noteWrapper();
+        fenceNewTargets = fenceTargets;
+    }
+
+    @Override
+    public R2dbcFencingGuard guard() {
+        return guard.get();
+    }
+
+    /** Lends a connection in the place of the factory's own request. */
+    Mono<Connection> lend(Publisher<? extends Connection> request) {
+        return Mono.deferContextual(context -> {
+            SortedMap<String, FencingToken> tokens = CheckedConnections.fencedTokens(context);
+            if (tokens.isEmpty()) {
+                return Mono.from(request);
+            }
+            context.<AtomicBoolean>getOrEmpty(R2dbcPoolFence.class).ifPresent(isServed -> isServed.set(true));
+            if (access().state() == PoolState.EXCLUDED) {
+                return Mono.<Connection>from(request).contextWrite(Lender::exempt);
+            }
+            if (isWrapper()) {
+                return routed(request, tokens);
+            }
+            if (checked.hasAdvanced(tokens) && !mayMixServers()) {
+                return checked.create(request);
+            }
+            return (isOneDatabase ? pools.setUp(this) : Mono.<Void>empty())
+                    .then(checked.borrow(isOneDatabase ? request : asWriter(request), tokens))
+                    .flatMap(connection -> owned(judged(connection, tokens)));
+        });
+    }
+
+    private Mono<Connection> routed(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
+        AtomicBoolean isServed = new AtomicBoolean();
+        return asWriter(request)
+                .contextWrite(context -> context.put(R2dbcPoolFence.class, isServed))
+                .flatMap(connection -> {
+                    if (isServed.get()) {
+                        return Mono.just(connection);
+                    }
+                    return owned(
+                            fenceNewTargets.getAsBoolean()
+                                    ? Mono.from(connection.close()).then(lend(factory.create()))
+                                    : judged(connection, tokens));
+                });
+    }
+
+    /** Asks a router for the connection of a writer, so that it does not choose a replica for a holder. */
+    private static Mono<Connection> asWriter(Publisher<? extends Connection> request) {
+        return Mono.deferContextual(context -> {
+            TransactionContext transaction = context.getOrDefault(TransactionContext.class, null);
+            if (transaction == null || !transaction.isCurrentTransactionReadOnly()) {
+                return Mono.from(request);
+            }
+            transaction.setCurrentTransactionReadOnly(false);
+            return Mono.using(
+                    () -> transaction, any -> Mono.from(request), own -> own.setCurrentTransactionReadOnly(true));
+        });
+    }
+
+    /** Lets the steps on a borrowed connection end after a cancel, and then returns that connection to its pool. */
+    private static Mono<Connection> owned(Mono<Connection> steps) {
+        return Mono.deferContextual(context -> {
+            AtomicBoolean isTaken = new AtomicBoolean(); // by the subscriber or by its cancellation
+            Mono<Connection> ready = steps.cache();
+            return ready.filter(connection -> isTaken.compareAndSet(false, true))
+                    .doOnCancel(() -> {
+                        if (isTaken.compareAndSet(false, true)) {
+                            ready.flatMap(connection -> Mono.from(connection.close()))
+                                    .onErrorComplete()
+                                    .contextWrite(context)
+                                    .subscribe();
+                        }
+                    });
+        });
+    }
+
+    private Mono<Connection> judged(Connection connection, SortedMap<String, FencingToken> tokens) {
+        Mono<Void> close = Mono.defer(() -> Mono.from(connection.close()));
+        return accessOf(connection)
+                .onErrorResume(e -> close.onErrorComplete().then(Mono.error(e)))
+                .flatMap(found -> {
+                    if (found.state() == PoolState.FENCED) {
+                        return checked.follow(connection, tokens);
+                    }
+                    if (isOneDatabase && found.state().isReplica()) {
+                        String product = MySqlDrivers.productOf(connection);
+                        return pools.caughtUp(
+                                        this, found, tokens, lock -> text(connection, GuardAccess.tokenQuery(product, lock)))
+                                .onErrorResume(e -> close.onErrorComplete().then(Mono.error(e)))
+                                .thenReturn(connection);
+                    }
+                    lendsUnfenced(found.state().isReplica() ? GuardAccess.of(PoolState.LONE_REPLICA) : found);
+                    return Mono.just(connection);
+                });
+    }
+
+    /** A holder asks again wherever the answer may have changed, so that no write stays unchecked for long. */
+    private Mono<GuardAccess> accessOf(Connection connection) {
+        GuardAccess known = access();
+        Connection session = PooledConnections.bare(connection);
+        boolean isSettled = isOneDatabase && !known.state().mayChange();
+        boolean asksSession = !isOneDatabase || (mayMixServers() && known.state() == PoolState.FENCED);
+        if (asksSession ? fencedSessions.contains(session) : isSettled) {
+            return Mono.just(isOneDatabase ? known : GuardAccess.of(PoolState.FENCED));
+        }
+        String sql = GuardAccess.query(MySqlDrivers.productOf(connection));
+        Mono<GuardAccess> reply = sql == null
+                ? Mono.just(GuardAccess.of(PoolState.OTHER_PRODUCT))
+                : text(connection, sql).map(text -> GuardAccess.parse(text, false));
+        return reply.map(found -> {
+            if (found.state() == PoolState.FENCED) {
+                fencedSessions.add(session);
+            }
+            if (!isSettled) {
+                note(found);
+            }
+            return isSettled && !found.state().isReplica() ? known : found;
+        });
+    }
+
+    private Mono<String> text(Connection connection, String query) {
+        Mono<Void> end = Mono.defer(
+                () -> connection.isAutoCommit() ? Mono.empty() : Mono.from(connection.rollbackTransaction()));
+        return Flux.defer(() -> connection.createStatement(query).execute())
+                .concatMap(result -> result.map(row -> String.valueOf(row.get(0, String.class))))
+                .last()
+                .flatMap(end::thenReturn)
+                .timeout(pools.options().replyTimeout());
+    }
+
+    @Override
+    public Mono<Void> ask() {
+        return Mono.usingWhen(Mono.defer(() -> Mono.from(factory.create())), this::accessOf, Connection::close)
+                .contextWrite(Lender::exempt)
+                .then();
+    }
+
+    @Override
+    public Mono<Void> createSchema() {
+        return Mono.defer(() -> guard().createSchema());
+    }
+
+    @Override
+    public Mono<Void> verifySchema() {
+        return Mono.defer(() -> guard().verifySchema());
+    }
+
+    @Override
+    public Mono<Void> enforce(String table, String resource) {
+        return Mono.defer(() -> guard().enforce(table, resource));
+    }
+}

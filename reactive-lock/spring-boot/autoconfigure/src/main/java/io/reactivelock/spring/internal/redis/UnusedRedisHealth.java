@@ -1,0 +1,73 @@
+package io.reactivelock.spring.internal.redis;
+
+import io.reactivelock.spring.internal.LockUse;
+import java.lang.reflect.Method;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Removes Boot's health indicator for a Redis that only the starter has brought along. Otherwise the dependency alone
+ * would report an application without Redis as down.
+ */
+public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environment environment)
+        implements SmartInitializingSingleton {
+    private static final String FACTORY = "redisConnectionFactory";
+
+    /** Boot 3 and Boot 4 have different types for their registries, with the same names. */
+    private static final List<String> REGISTRIES =
+            List.of("healthContributorRegistry", "reactiveHealthContributorRegistry");
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        if (!beans.containsBean(FACTORY) || isConfigured() || isUsed()) {
+            return;
+        }
+        for (String name : REGISTRIES) {
+            Object registry = beans.containsBean(name) ? beans.getBean(name) : null;
+            Method remove = registry == null
+                    ? null
+                    : ReflectionUtils.findMethod(registry.getClass(), "unregisterContributor", String.class);
+            if (remove != null) {
+                ReflectionUtils.makeAccessible(remove);
+                ReflectionUtils.invokeMethod(remove, registry, "redis");
+            }
+        }
+    }
+
+    private boolean isConfigured() {
+        Binder binder = Binder.get(environment);
+        return Stream.of("spring.data.redis", "management.health.redis")
+                .anyMatch(prefix -> binder.bind(prefix, Bindable.mapOf(String.class, Object.class))
+                        .isBound());
+    }
+
+    private boolean isUsed() {
+        boolean holdsLocks = beans.containsBean("lockRedisClient") && LockUse.ofLocks(beans);
+        return holdsLocks || !isOfSpring(FACTORY) || hasForeignUser(FACTORY, new HashSet<>());
+    }
+
+    /** Follows Boot's templates for Redis, but not its indicators, which end in the application's endpoints. */
+    private boolean hasForeignUser(String name, Set<String> seen) {
+        return Stream.of(beans.getDependentBeans(name))
+                .filter(user -> seen.add(user) && !user.contains("Health") && !user.equals("lockRedisClient"))
+                .anyMatch(user -> !user.toLowerCase(Locale.ROOT).contains("redis")
+                        || !isOfSpring(user)
+                        || hasForeignUser(user, seen));
+    }
+
+    /** Spring Data registers its beans without a class that defines them. */
+    private boolean isOfSpring(String name) {
+        String definer = LockUse.definer(beans, name);
+        Class<?> type = beans.getType(name, false);
+        return (definer.isEmpty() && type != null ? type.getName() : definer).startsWith("org.springframework.");
+    }
+}
