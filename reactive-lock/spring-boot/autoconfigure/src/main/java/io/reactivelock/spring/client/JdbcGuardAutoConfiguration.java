@@ -66,7 +66,8 @@ final class JdbcGuardAutoConfiguration {
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
     @DependsOnDatabaseInitialization
-    GuardOfPool fencedPool(DataSourcePostProcessor sources, FencingGuardProperties properties, ReactiveLockProperties all) {
+    GuardOfPool fencedPool(
+            DataSourcePostProcessor sources, FencingGuardProperties properties, ReactiveLockProperties all) {
         GuardOfPool pool = GuardOfPool.mainOf(sources);
         pool.identify();
         // The general setting is ignored if the database has no guard.

@@ -74,7 +74,8 @@ final class PoolStartUp implements SmartInitializingSingleton, ApplicationListen
         StartUp.await(Flux.fromIterable(pools.all())
                 .filter(fence -> !fence.isWrapper() && fence.access().state() != PoolState.EXCLUDED)
                 .take(ASKED_AT_START)
-                .flatMap(fence -> step.apply(fence).onErrorResume(e -> !SqlSchema.GUARD.isMissing(e), e -> warn(fence, e)))
+                .flatMap(fence ->
+                        step.apply(fence).onErrorResume(e -> !SqlSchema.GUARD.isMissing(e), e -> warn(fence, e)))
                 .then());
     }
 
@@ -176,8 +177,8 @@ final class PoolStartUp implements SmartInitializingSingleton, ApplicationListen
             return false;
         }
         boolean hasMainSchema = pools.all().stream()
-                .noneMatch(
-                        fence -> fence.role() == PoolFence.Role.MAIN && fence.access().state() == PoolState.NO_SCHEMA);
+                .noneMatch(fence ->
+                        fence.role() == PoolFence.Role.MAIN && fence.access().state() == PoolState.NO_SCHEMA);
         return !hasMainSchema || beans.getBeanNamesForType(FencingGuard.class, true, false).length == 0;
     }
 }

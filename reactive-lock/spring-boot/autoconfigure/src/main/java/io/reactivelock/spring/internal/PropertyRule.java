@@ -30,7 +30,8 @@ public final class PropertyRule {
         }
     }
 
-    public static InvalidConfigurationPropertyValueException broken(String name, Object value, String rule, Throwable cause) {
+    public static InvalidConfigurationPropertyValueException broken(
+            String name, Object value, String rule, Throwable cause) {
         var broken = new InvalidConfigurationPropertyValueException(name, value, sentence(rule));
         // This constructor fixes the cause at null, so initCause would throw.
         broken.addSuppressed(cause);

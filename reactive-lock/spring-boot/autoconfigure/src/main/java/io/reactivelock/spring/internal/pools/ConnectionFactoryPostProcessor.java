@@ -77,7 +77,7 @@ public final class ConnectionFactoryPostProcessor extends PoolPostProcessor<Conn
     }
 
     private boolean fenceTargets(ConnectionFactory router, R2dbcPoolFence fence) {
-        PoolFence.Role role = fence.role() == PoolFence.Role.OTHER ? PoolFence.Role.OTHER : PoolFence.Role.TENANT;
+        PoolFence.Role role = fence.role().ofTargets();
         Targets<ConnectionFactory> targets = new Targets<>(router, ConnectionFactory.class);
         boolean hasChanged = targets.replaceAll(
                 "resolvedConnectionFactories", (key, target) -> fence(target, fence.name() + "[" + key + "]", role));

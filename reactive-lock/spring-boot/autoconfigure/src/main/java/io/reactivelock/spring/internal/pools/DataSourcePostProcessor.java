@@ -43,7 +43,8 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     private final transient Map<DataSource, JdbcPoolFence> known = Collections.synchronizedMap(new IdentityHashMap<>());
     private transient volatile @Nullable DataSource main;
 
-    public DataSourcePostProcessor(ConfigurableListableBeanFactory beans, FencedPools pools, Supplier<FencingGuardOptions> options) {
+    public DataSourcePostProcessor(
+            ConfigurableListableBeanFactory beans, FencedPools pools, Supplier<FencingGuardOptions> options) {
         super(beans, pools, DataSource.class, "getConnection");
         this.options = () -> options.get().observer(observers);
         this.spring = new SpringDataSources(beans.getBeanClassLoader());
@@ -54,7 +55,10 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
      *
      * @param fence the fence on the guard's source, or null if it has none
      */
-    public record Main(DataSource bean, JdbcFencingGuard guard, @Nullable PoolFence fence) {}
+    public record Main(
+            DataSource bean,
+            JdbcFencingGuard guard,
+            @Nullable PoolFence fence) {}
 
     /** Makes Spring create the primary bean. Returns empty if no bean is primary. */
     public Optional<Main> main() {
@@ -62,7 +66,8 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
             DataSource bean = beans.getBean(name, DataSource.class);
             DataSource source = behind(spring.prompt(Objects.requireNonNullElse(main, bean)));
             JdbcPoolFence fence = known.get(source);
-            return new Main(bean, fence == null ? JdbcFencingGuard.create(source, options.get()) : fence.guard(), fence);
+            return new Main(
+                    bean, fence == null ? JdbcFencingGuard.create(source, options.get()) : fence.guard(), fence);
         });
     }
 
@@ -153,7 +158,8 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
         if (!pools.isOn()) {
             return;
         }
-        spring.fenceUsers(beans, (source, name) -> isKnown(source) ? source : fence(source, name, PoolFence.Role.OTHER));
+        spring.fenceUsers(
+                beans, (source, name) -> isKnown(source) ? source : fence(source, name, PoolFence.Role.OTHER));
         if (hasBean(JPA)) {
             Jpa.sources(beans).forEach((name, source) -> {
                 if (!isKnown(source) && !isKnown(spring.prompt(source))) {

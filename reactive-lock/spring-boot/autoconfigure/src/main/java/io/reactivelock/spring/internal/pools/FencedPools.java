@@ -54,7 +54,7 @@ public final class FencedPools implements PoolReport {
     }
 
     /** Adds a pool. The targets of a router are named after it, and are excluded with it. */
-    public void add(PoolFence fence) {
+    void add(PoolFence fence) {
         if (excluded.stream()
                 .anyMatch(name -> fence.name().equals(name) || fence.name().startsWith(name + "["))) {
             fence.note(GuardAccess.of(PoolState.EXCLUDED));
@@ -63,7 +63,7 @@ public final class FencedPools implements PoolReport {
     }
 
     /** Lists a source of connections that has no fence. */
-    public void addUnreached(String name, PoolState reason) {
+    void addUnreached(String name, PoolState reason) {
         unreached.put(name, excluded.contains(name) ? PoolState.EXCLUDED : reason);
     }
 
@@ -99,7 +99,7 @@ public final class FencedPools implements PoolReport {
         hasStarted = true;
     }
 
-    public FencingGuardOptions options() {
+    FencingGuardOptions options() {
         return options;
     }
 
@@ -117,15 +117,18 @@ public final class FencedPools implements PoolReport {
      * @param shownToken sends {@link GuardAccess#tokenQuery} for a lock on the connection that the holder is going to get,
      *     because the next connection of the same pool can lead to another replica
      */
-    public Mono<Void> caughtUp(
-            PoolFence replica, GuardAccess found, Map<String, FencingToken> tokens, Function<String, Mono<String>> shownToken) {
+    Mono<Void> caughtUp(
+            PoolFence replica,
+            GuardAccess found,
+            Map<String, FencingToken> tokens,
+            Function<String, Mono<String>> shownToken) {
         return Flux.fromIterable(fences)
                 .filter(fence -> fence != replica && fence.getClass() == replica.getClass())
                 .concatMap(fence -> (isNameless(fence) ? fence.ask() : Mono.<Void>empty()).thenReturn(fence))
                 .filter(fence -> isPrimary(fence, found))
                 .collectList()
                 .flatMap(primaries -> primaries.isEmpty()
-                        ? Mono.fromRunnable(() -> replica.lendsUnfenced(found.with(PoolState.LONE_REPLICA)))
+                        ? Mono.fromRunnable(() -> replica.warnOfUnfenced(found.with(PoolState.LONE_REPLICA)))
                         : Flux.fromIterable(tokens.entrySet())
                                 .concatMap(one -> shown(
                                         replica,
@@ -147,7 +150,8 @@ public final class FencedPools implements PoolReport {
     }
 
     /** An advance in a database that only shares the name is harmless. */
-    private Mono<Long> shown(PoolFence replica, List<PoolFence> primaries, String lock, FencingToken token, Mono<String> ask) {
+    private Mono<Long> shown(
+            PoolFence replica, List<PoolFence> primaries, String lock, FencingToken token, Mono<String> ask) {
         Duration limit = options.lockTimeout();
         Mono<Long> shown = ask.map(Long::parseLong).filter(seen -> seen >= token.value());
         Mono<Long> lagging = Mono.error(() -> new FencingGuardException(
@@ -165,11 +169,14 @@ public final class FencedPools implements PoolReport {
 
     @Override
     public List<Line> lines() {
-        Stream<Line> reached = fences.stream().filter(fence -> !fence.isWrapper()).map(fence -> {
-            GuardAccess found = fence.access();
-            boolean isAlone = found.state().isReplica() && fences.stream().noneMatch(other -> isPrimary(other, found));
-            return line(fence.name(), isAlone ? PoolState.LONE_REPLICA : found.state());
-        });
+        Stream<Line> reached = fences.stream()
+                .filter(fence -> !fence.isWrapper())
+                .map(fence -> {
+                    GuardAccess found = fence.access();
+                    boolean isAlone =
+                            found.state().isReplica() && fences.stream().noneMatch(other -> isPrimary(other, found));
+                    return line(fence.name(), isAlone ? PoolState.LONE_REPLICA : found.state());
+                });
         return Stream.concat(reached, unreached.entrySet().stream().map(one -> line(one.getKey(), one.getValue())))
                 .toList();
     }

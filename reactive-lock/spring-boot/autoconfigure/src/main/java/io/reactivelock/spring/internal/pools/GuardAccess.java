@@ -29,12 +29,12 @@ public record GuardAccess(PoolState state, boolean isReadOnly, String database) 
                 ELSE '2' END, COALESCE(DATABASE(), ''))""";
 
     /** Returns a state that needs no question. */
-    public static GuardAccess of(PoolState state) {
+    static GuardAccess of(PoolState state) {
         return new GuardAccess(state, false, "");
     }
 
     /** Returns the query for a product, or null if the guard does not know that product. */
-    public static @Nullable String query(String product) {
+    static @Nullable String query(String product) {
         if (isMySql(product)) {
             return OF_MYSQL;
         }
@@ -42,7 +42,7 @@ public record GuardAccess(PoolState state, boolean isReadOnly, String database) 
     }
 
     /** Returns the query for the token that a replica shows, as a text. The guard's own calls refuse a replica. */
-    public static String tokenQuery(String product, String lock) {
+    static String tokenQuery(String product, String lock) {
         String name = HexFormat.of().formatHex(lock.getBytes(StandardCharsets.UTF_8));
         return "SELECT concat(coalesce(max(token), 0)) FROM fencing_guard WHERE resource = "
                 + (isMySql(product) ? "x'%s'" : "convert_from(decode('%s', 'hex'), 'UTF8')").formatted(name);
@@ -57,7 +57,7 @@ public record GuardAccess(PoolState state, boolean isReadOnly, String database) 
      *
      * @param isDeclaredReadOnly whether the pool lends its connections as read-only
      */
-    public static GuardAccess parse(String reply, boolean isDeclaredReadOnly) {
+    static GuardAccess parse(String reply, boolean isDeclaredReadOnly) {
         boolean isReadOnly = isDeclaredReadOnly || reply.charAt(0) == '1';
         PoolState state = switch (reply.charAt(1)) {
             case '0' -> PoolState.NO_SCHEMA;

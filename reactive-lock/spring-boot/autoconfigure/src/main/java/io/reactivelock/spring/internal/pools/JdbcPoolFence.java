@@ -14,12 +14,9 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -30,22 +27,17 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * One {@link DataSource} with its guard. A plain pool fences its own connections. Any other source may be a wrapper or a
- * router: it fences only the connections that no fence below has seen, and asks each of their databases by itself.
+ * The fence on one {@link DataSource}. A source of one database fences its own connections. Any other may be a wrapper
+ * or a router: it fences only the connections that no fence below has seen, and asks each of their databases by itself.
  */
 final class JdbcPoolFence extends PoolFence {
     private final DataSource source;
     private final FencedPools pools;
-    private final boolean isOneDatabase;
     private final Supplier<JdbcFencingGuard> guard;
     private final SpringDataSources spring;
 
-    /** The answer of each address behind a source that is not plain. */
-    private final Map<String, GuardAccess> places = new ConcurrentHashMap<>();
-
-    /** The sessions that are known to be no standby's, in a pool that may mix servers. */
-    private final Set<Connection> fencedSessions =
-            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+    /** The answer of each address behind a source that may route. */
+    private final Map<String, GuardAccess> byAddress = new ConcurrentHashMap<>();
 
     /** Fences the targets that a router has gained, and tells whether there were any. */
     private volatile BooleanSupplier fenceNewTargets = () -> false;
@@ -56,11 +48,10 @@ final class JdbcPoolFence extends PoolFence {
             FencedPools pools,
             SpringDataSources spring,
             Supplier<FencingGuardOptions> options) {
-        super(name);
+        super(name, PlainSources.includes(source));
         this.source = source;
         this.pools = pools;
         this.spring = spring;
-        this.isOneDatabase = PlainSources.includes(source);
         this.guard = SingletonSupplier.of(() -> JdbcFencingGuard.create(source, options.get()));
     }
 
@@ -82,14 +73,14 @@ final class JdbcPoolFence extends PoolFence {
     Connection lend(@Nullable Object[] login) throws SQLException {
         WrappedBorrow.serve(source);
         PoolState state = access().state();
-        if (isOneDatabase && state == PoolState.FENCED && login.length == 0 && !mayMixServers()) {
+        if (state == PoolState.FENCED && login.length == 0 && needsNoQuestion()) {
             return guard().dataSource().getConnection();
         }
         if (state == PoolState.EXCLUDED) {
             return borrow(login);
         }
         List<BoundLease> leases = ThreadLeases.fencedBy(source);
-        if (isOneDatabase) {
+        if (isOneDatabase()) {
             if (!leases.isEmpty()) {
                 await(pools.setUp(this));
             }
@@ -123,16 +114,18 @@ final class JdbcPoolFence extends PoolFence {
                 throw e;
             }
         }
-        if (found.state() == PoolState.FENCED) {
-            return guard().fenced(connection);
+        if (leases.isEmpty() && found.state() != PoolState.FENCED) {
+            return connection; // the borrower is no holder
         }
-        if (leases.isEmpty()) {
-            return connection;
-        }
-        if (!isOneDatabase || !found.state().isReplica()) {
-            lendsUnfenced(found.state().isReplica() ? GuardAccess.of(PoolState.LONE_REPLICA) : found);
-            return connection;
-        }
+        return switch (loanFor(found)) {
+            case FENCED -> guard().fenced(connection);
+            case AFTER_CATCHING_UP -> afterCatchingUp(connection, found, leases);
+            case UNFENCED -> connection;
+        };
+    }
+
+    private Connection afterCatchingUp(Connection connection, GuardAccess found, List<BoundLease> leases)
+            throws SQLException {
         Map<String, FencingToken> tokens = new TreeMap<>();
         leases.forEach(bound -> tokens.put(bound.lease().name(), bound.lease().token()));
         ReplicaConnection replica = new ReplicaConnection(connection);
@@ -145,39 +138,42 @@ final class JdbcPoolFence extends PoolFence {
         return connection;
     }
 
-    /** A holder asks again wherever the answer may have changed, so that no write stays unchecked for long. */
-    private GuardAccess accessOf(Connection connection, boolean isUnderLease) throws SQLException {
-        if (spring.isDeferred(connection) && !isOneDatabase) {
-            note(GuardAccess.of(PoolState.HIDDEN));
+    private GuardAccess accessOf(Connection connection, boolean isHolder) throws SQLException {
+        if (!isOneDatabase()) {
+            return ofAddress(connection, isHolder);
+        }
+        if (isStrict() && access().state().mayChange()) {
+            note(GuardAccess.of(JdbcFencingGuard.supports(connection) ? PoolState.FENCED : PoolState.OTHER_PRODUCT));
+        }
+        if (needsNoQuestion() || (!isHolder && access().state() != PoolState.UNASKED)) {
             return access();
         }
-        String place = isOneDatabase ? "" : String.valueOf(connection.getMetaData().getURL());
-        GuardAccess known = places.get(place);
-        if (isStrict() && (known == null || known.state().mayChange())) {
-            known = GuardAccess.of(JdbcFencingGuard.supports(connection) ? PoolState.FENCED : PoolState.OTHER_PRODUCT);
-        } else if (known == null || (isUnderLease && known.state().mayChange())) {
-            known = query(connection);
-        }
-        places.put(place, known);
-        note(known);
-        return isUnderLease && isOneDatabase && mayMixServers() && known.state() == PoolState.FENCED
-                ? ofSession(connection, known)
-                : known;
+        // Only a fenced pool surely has a driver that can unwrap, and only its sessions are remembered for long.
+        Connection session = access().state() == PoolState.FENCED ? JdbcConnections.ofDriver(connection) : connection;
+        GuardAccess known = recall(session);
+        return known != null ? known : learn(session, query(connection));
     }
 
-    private GuardAccess ofSession(Connection connection, GuardAccess ofPool) throws SQLException {
-        Connection session = JdbcConnections.ofDriver(connection);
-        GuardAccess own = fencedSessions.contains(session) ? ofPool : query(connection);
-        if (own.state().isReplica()) {
-            return own;
+    /** JDBC shows the address of a routed connection, so one answer serves all sessions of that database. */
+    private GuardAccess ofAddress(Connection connection, boolean isHolder) throws SQLException {
+        GuardAccess known;
+        if (spring.isDeferred(connection)) {
+            known = GuardAccess.of(PoolState.HIDDEN);
+        } else {
+            String address = String.valueOf(connection.getMetaData().getURL());
+            known = byAddress.get(address);
+            if (known == null || (isHolder && known.state().mayChange())) {
+                known = query(connection);
+                byAddress.put(address, known);
+            }
         }
-        fencedSessions.add(session);
-        return ofPool;
+        note(known);
+        return known;
     }
 
     /** A holder on the main pool fails without the guard's schema, instead of running unfenced. */
     private boolean isStrict() {
-        return role() == Role.MAIN && isOneDatabase && !pools.isInMemory();
+        return role() == Role.MAIN && isOneDatabase() && !pools.isInMemory();
     }
 
     private static GuardAccess query(Connection connection) throws SQLException {
@@ -214,10 +210,11 @@ final class JdbcPoolFence extends PoolFence {
         return blocking(() -> {
             try (WrappedBorrow borrow = WrappedBorrow.begin(source);
                     Connection connection = source.getConnection()) {
-                if (borrow.isServed() && !isOneDatabase) {
+                if (borrow.isServed() && !isOneDatabase()) {
                     noteWrapper();
                 } else if (accessOf(connection, true).state() == PoolState.FENCED && isStrict()) {
-                    note(new GuardAccess(PoolState.FENCED, false, query(connection).database()));
+                    note(new GuardAccess(
+                            PoolState.FENCED, false, query(connection).database()));
                 }
             }
         });

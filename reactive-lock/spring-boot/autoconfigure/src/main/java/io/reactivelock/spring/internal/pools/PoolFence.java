@@ -1,18 +1,39 @@
 package io.reactivelock.spring.internal.pools;
 
 import io.reactivelock.fencing.FencingGuard;
+import java.util.Collections;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** One source of the application's connections, on JDBC or R2DBC, and what is known of its fence. Thread-safe. */
+/**
+ * The fence on one source of the application's connections. It keeps the answers of the source's database, and decides
+ * for JDBC and R2DBC when a holder asks again and what it gets. A subclass only borrows, asks and wraps. Thread-safe.
+ *
+ * <pre>
+ * the answer on a holder's connection           the holder gets
+ * --------------------------------------------  ------------------------------------------------
+ * the guard is there                            a fenced connection
+ * a replica, in a source of one database        a plain one, after the replica has caught up
+ * a replica, behind a source that may route     a plain one, with a warning
+ * no schema, no right, or another product       a plain one, with a warning
+ * </pre>
+ */
 public abstract class PoolFence {
     private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);
 
     private final String name;
+    private final boolean isOneDatabase;
     private final Set<GuardAccess> reported = ConcurrentHashMap.newKeySet();
+
+    /** The driver's connections that need no further question. Weak, so that an entry ends with its session. */
+    private final Set<Object> fencedSessions =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
     private volatile Role role = Role.OTHER;
     private volatile GuardAccess access = GuardAccess.of(PoolState.UNASKED);
     private volatile boolean isWrapper;
@@ -24,14 +45,31 @@ public abstract class PoolFence {
         MAIN,
         /** That bean routes to it, so the settings for the schema apply to it too. */
         TENANT,
-        OTHER
+        OTHER;
+
+        /** Returns the role of the pools to which a router of this role leads. */
+        Role ofTargets() {
+            return this == OTHER ? OTHER : TENANT;
+        }
     }
 
-    protected PoolFence(String name) {
+    /** What a holder gets from a pool. */
+    enum Loan {
+        FENCED,
+        /** A plain connection, after the replica has shown the holder's tokens. */
+        AFTER_CATCHING_UP,
+        UNFENCED
+    }
+
+    /**
+     * @param isOneDatabase whether all connections of the source lead to one address; any other source may route
+     */
+    PoolFence(String name, boolean isOneDatabase) {
         this.name = name;
+        this.isOneDatabase = isOneDatabase;
     }
 
-    /** Returns a guard that borrows from this pool, past its fence. */
+    /** Returns a guard that borrows from the pool itself, past this fence. */
     public abstract FencingGuard guard();
 
     /** Borrows a connection, and notes the answer of its database. */
@@ -47,30 +85,27 @@ public abstract class PoolFence {
         return name;
     }
 
+    final boolean isOneDatabase() {
+        return isOneDatabase;
+    }
+
     public final Role role() {
         return role;
     }
 
-    /**
-     * Tells whether a holder must ask each session of this pool. A pool for reads can have sessions of the primary and of
-     * standbys. The main pool cannot, because the application writes through it.
-     */
-    protected final boolean mayMixServers() {
-        return role != Role.MAIN;
-    }
-
     /** A pool can be a bean before a wrapper shows its role. */
-    public final void takeRole(Role found) {
+    final void takeRole(Role found) {
         if (found.compareTo(role) < 0) {
             role = found;
         }
     }
 
+    /** Returns the latest answer for the pool as a whole. */
     public final GuardAccess access() {
         return access;
     }
 
-    public final void note(GuardAccess found) {
+    final void note(GuardAccess found) {
         access = found;
     }
 
@@ -79,7 +114,7 @@ public abstract class PoolFence {
         return isWrapper;
     }
 
-    public final void noteWrapper() {
+    final void noteWrapper() {
         isWrapper = true;
     }
 
@@ -91,8 +126,72 @@ public abstract class PoolFence {
         isSetUp = true;
     }
 
+    /**
+     * Tells whether the sessions of this pool can differ. A pool for reads can have sessions of the primary and of
+     * standbys. The main pool cannot, because the application writes through it.
+     */
+    final boolean mayMixServers() {
+        return role != Role.MAIN;
+    }
+
+    /** Tells whether {@link #access} is final and holds for each session, so that no holder asks again. */
+    final boolean needsNoQuestion() {
+        GuardAccess ofPool = access;
+        return isSettled(ofPool) && !(ofPool.state() == PoolState.FENCED && mayMixServers());
+    }
+
+    private boolean isSettled(GuardAccess ofPool) {
+        return isOneDatabase && !ofPool.state().mayChange();
+    }
+
+    /**
+     * Returns the answer for a session, or null if a holder must ask it and call {@link #learn}. A holder asks again
+     * wherever the answer may have changed, so that no write stays unchecked for long.
+     *
+     * @param session the driver's connection, which outlives the pool's handles
+     */
+    final @Nullable GuardAccess recall(Object session) {
+        if (needsNoQuestion()) {
+            return access;
+        }
+        if (!fencedSessions.contains(session)) {
+            return null;
+        }
+        GuardAccess ofPool = isOneDatabase ? access : GuardAccess.of(PoolState.FENCED);
+        return ofPool.state().mayChange() ? null : ofPool;
+    }
+
+    /**
+     * Notes the answer of a session, and returns the one that holds for it. In a pool that is known to be fenced, only
+     * a replica is an exception. On any other session, the guard's own calls fail if the guard is missing.
+     */
+    final GuardAccess learn(Object session, GuardAccess answer) {
+        GuardAccess ofPool = access;
+        boolean isSettled = isSettled(ofPool);
+        if (!isSettled) {
+            note(answer);
+        }
+        GuardAccess holds = isSettled && !answer.state().isReplica() ? ofPool : answer;
+        if (holds.state() == PoolState.FENCED) {
+            fencedSessions.add(session);
+        }
+        return holds;
+    }
+
+    /** Applies the table above, and gives its warning. */
+    final Loan loanFor(GuardAccess found) {
+        if (found.state() == PoolState.FENCED) {
+            return Loan.FENCED;
+        }
+        if (isOneDatabase && found.state().isReplica()) {
+            return Loan.AFTER_CATCHING_UP;
+        }
+        warnOfUnfenced(found.state().isReplica() ? GuardAccess.of(PoolState.LONE_REPLICA) : found);
+        return Loan.UNFENCED;
+    }
+
     /** Warns once for each database and reason that a holder gets a connection without a fence. */
-    public final void lendsUnfenced(GuardAccess found) {
+    final void warnOfUnfenced(GuardAccess found) {
         if (!found.state().isHarmless() && reported.add(found)) {
             LOG.warn(
                     "Code under a lock uses the pool '{}'{}, which is not fenced: {}",

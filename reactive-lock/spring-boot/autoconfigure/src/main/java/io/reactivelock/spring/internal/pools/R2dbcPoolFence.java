@@ -8,10 +8,7 @@ import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
-import java.util.Collections;
-import java.util.Set;
 import java.util.SortedMap;
-import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -22,31 +19,24 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * One {@link ConnectionFactory}, which checks the fenced leases of its borrowers. A lease that another pool's guard has
- * fenced advances here at its first connection. Spring's router checks only the connections that no fence below has seen.
- * (E23)
+ * The fence on one {@link ConnectionFactory}. A lease that another pool's guard has fenced advances here at its first
+ * connection. The fence on Spring's router checks only the connections that no fence below has seen. (E23)
  */
 final class R2dbcPoolFence extends PoolFence {
     private final ConnectionFactory factory;
     private final FencedPools pools;
     private final CheckedConnections checked;
-    private final boolean isOneDatabase;
     private final Supplier<R2dbcFencingGuard> guard;
-
-    /** The sessions that are known to see a guard, behind a factory that may route or mix servers. */
-    private final Set<Connection> fencedSessions =
-            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     /** Fences the targets that a router has gained, and tells whether there were any. */
     private volatile BooleanSupplier fenceNewTargets = () -> false;
 
     R2dbcPoolFence(String name, ConnectionFactory factory, FencedPools pools) {
-        super(name);
+        super(name, CheckedConnections.isOneDatabase(factory));
         this.factory = factory;
         this.pools = pools;
         // Spring can lose a connection that it has borrowed in the context of a transaction.
         this.checked = new CheckedConnections(factory, context -> context.getOrDefault(TransactionContext.class, null));
-        this.isOneDatabase = CheckedConnections.isOneDatabase(factory);
         this.guard = SingletonSupplier.of(() -> R2dbcFencingGuard.create(factory, pools.options()));
     }
 
@@ -77,8 +67,8 @@ final class R2dbcPoolFence extends PoolFence {
             if (checked.hasAdvanced(tokens) && !mayMixServers()) {
                 return checked.create(request);
             }
-            return (isOneDatabase ? pools.setUp(this) : Mono.<Void>empty())
-                    .then(checked.borrow(isOneDatabase ? request : asWriter(request), tokens))
+            return (isOneDatabase() ? pools.setUp(this) : Mono.<Void>empty())
+                    .then(checked.borrow(isOneDatabase() ? request : asWriter(request), tokens))
                     .flatMap(connection -> owned(judged(connection, tokens)));
         });
     }
@@ -129,47 +119,38 @@ final class R2dbcPoolFence extends PoolFence {
     }
 
     private Mono<Connection> judged(Connection connection, SortedMap<String, FencingToken> tokens) {
-        Mono<Void> close = Mono.defer(() -> Mono.from(connection.close()));
-        return accessOf(connection)
-                .onErrorResume(e -> close.onErrorComplete().then(Mono.error(e)))
-                .flatMap(found -> {
-                    if (found.state() == PoolState.FENCED) {
-                        return checked.follow(connection, tokens);
-                    }
-                    if (isOneDatabase && found.state().isReplica()) {
-                        String product = MySqlDrivers.productOf(connection);
-                        return pools.caughtUp(
-                                        this, found, tokens, lock -> text(connection, GuardAccess.tokenQuery(product, lock)))
-                                .onErrorResume(e -> close.onErrorComplete().then(Mono.error(e)))
-                                .thenReturn(connection);
-                    }
-                    lendsUnfenced(found.state().isReplica() ? GuardAccess.of(PoolState.LONE_REPLICA) : found);
-                    return Mono.just(connection);
-                });
+        return closingOnError(connection, accessOf(connection)).flatMap(found -> switch (loanFor(found)) {
+            case FENCED -> checked.follow(connection, tokens);
+            case AFTER_CATCHING_UP -> afterCatchingUp(connection, found, tokens);
+            case UNFENCED -> Mono.just(connection);
+        });
     }
 
-    /** A holder asks again wherever the answer may have changed, so that no write stays unchecked for long. */
+    private Mono<Connection> afterCatchingUp(
+            Connection connection, GuardAccess found, SortedMap<String, FencingToken> tokens) {
+        String product = MySqlDrivers.productOf(connection);
+        Mono<Void> caughtUp =
+                pools.caughtUp(this, found, tokens, lock -> text(connection, GuardAccess.tokenQuery(product, lock)));
+        return closingOnError(connection, caughtUp).thenReturn(connection);
+    }
+
+    private static <T> Mono<T> closingOnError(Connection connection, Mono<T> step) {
+        return step.onErrorResume(e -> Mono.defer(() -> Mono.from(connection.close()))
+                .onErrorComplete()
+                .then(Mono.error(e)));
+    }
+
     private Mono<GuardAccess> accessOf(Connection connection) {
-        GuardAccess known = access();
         Connection session = PooledConnections.bare(connection);
-        boolean isSettled = isOneDatabase && !known.state().mayChange();
-        boolean asksSession = !isOneDatabase || (mayMixServers() && known.state() == PoolState.FENCED);
-        if (asksSession ? fencedSessions.contains(session) : isSettled) {
-            return Mono.just(isOneDatabase ? known : GuardAccess.of(PoolState.FENCED));
-        }
+        GuardAccess known = recall(session);
+        return known != null ? Mono.just(known) : query(connection).map(answer -> learn(session, answer));
+    }
+
+    private Mono<GuardAccess> query(Connection connection) {
         String sql = GuardAccess.query(MySqlDrivers.productOf(connection));
-        Mono<GuardAccess> reply = sql == null
+        return sql == null
                 ? Mono.just(GuardAccess.of(PoolState.OTHER_PRODUCT))
                 : text(connection, sql).map(text -> GuardAccess.parse(text, false));
-        return reply.map(found -> {
-            if (found.state() == PoolState.FENCED) {
-                fencedSessions.add(session);
-            }
-            if (!isSettled) {
-                note(found);
-            }
-            return isSettled && !found.state().isReplica() ? known : found;
-        });
     }
 
     private Mono<String> text(Connection connection, String query) {

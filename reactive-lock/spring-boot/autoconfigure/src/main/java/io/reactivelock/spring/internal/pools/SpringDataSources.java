@@ -122,9 +122,10 @@ final class SpringDataSources {
         static boolean fenceTargets(DataSource source, String name, PoolFence.Role role, Fencing fencing) {
             Targets<DataSource> targets = new Targets<>(source, DataSource.class);
             if (source instanceof AbstractRoutingDataSource) {
-                PoolFence.Role ofTarget = role == PoolFence.Role.OTHER ? role : PoolFence.Role.TENANT;
+                PoolFence.Role ofTarget = role.ofTargets();
                 boolean hasChanged = targets.replaceAll(
-                        "resolvedDataSources", (key, target) -> fencing.around(target, name + "[" + key + "]", ofTarget));
+                        "resolvedDataSources",
+                        (key, target) -> fencing.around(target, name + "[" + key + "]", ofTarget));
                 return targets.replace(
                                 "resolvedDefaultDataSource",
                                 target -> fencing.around(target, name + "[default]", ofTarget))

@@ -21,7 +21,8 @@ import org.springframework.util.ReflectionUtils;
  * @param target null if the application has no details
  */
 public record RedisDetails(Class<?> type, @Nullable Object target) {
-    public static final String OF_BOOT_4 = "org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails";
+    public static final String OF_BOOT_4 =
+            "org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails";
     public static final String OF_BOOT_3 = "org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails";
 
     public static Optional<Class<?>> type(@Nullable ClassLoader loader) {
