@@ -5,6 +5,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.Advances;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.FencedLeases;
@@ -15,41 +16,26 @@ import io.reactivelock.fencing.internal.liveness.DeadConnectionDetector;
 import io.reactivelock.fencing.internal.session.PendingCalls;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.WeakHashMap;
-import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
-import javax.sql.DataSource;
 import reactor.core.publisher.Mono;
 
-/** The protocol on one pool, and the leases whose fences it has advanced there. Thread-safe. */
+/** The protocol on one pool, and the choice of the tokens that must still advance there. Thread-safe. */
 final class Database {
-    /** The tokens that have advanced through any pool, which may lead to the same database as this one. */
-    private static final Set<FencingToken> ANYWHERE =
-            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
-
-    /** The pools of all guards. A grant can advance the fence of one of them, and then only its lease knows that. */
-    private static final Set<DataSource> POOLS =
-            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
-
     private final Product product;
     private final JdbcPool pool;
     private final FencedLeases<JdbcSession> fenced = new FencedLeases<>();
+    private final Advances<?> advances = fenced.advances();
     private final DeadConnectionDetector detector;
     private final SqlGuard<JdbcSession> guard;
-
-    /** The places in which each token has advanced. Weak, so that an entry ends with its lease, which holds the token. */
-    private final Map<FencingToken, Set<String>> advanced = Collections.synchronizedMap(new WeakHashMap<>());
 
     Database(Product product, JdbcPool pool) {
         this.product = product;
         this.pool = pool;
-        POOLS.add(pool.source());
+        Advances.addPool(pool.source());
         fenced.use();
         CallRunner<JdbcSession> runner = new CallRunner<>(pool, pool.options(), fenced);
         this.detector = runner.detector();
@@ -106,24 +92,11 @@ final class Database {
     }
 
     private boolean hasAdvanced(String place, String resource, FencingToken token) {
-        return resource.equals(token.lock())
-                && advanced.getOrDefault(token, Set.of()).contains(place);
+        return resource.equals(token.lock()) && advances.hasAdvanced(token, place);
     }
 
     private boolean hasAdvancedInWholePool(String place, Lease lease) {
         return place.isEmpty() && lease.hasAdvanced(pool.source());
-    }
-
-    private static void noteAdvanceOfGrant(Lease lease) {
-        POOLS.forEach(other -> {
-            if (lease.hasAdvanced(other)) {
-                ANYWHERE.add(lease.token());
-            }
-        });
-    }
-
-    static boolean hasAdvancedAnywhere(FencingToken token) {
-        return ANYWHERE.contains(token);
     }
 
     SortedMap<String, FencingToken> toAdvance(String place, List<BoundLease> leases) {
@@ -131,7 +104,7 @@ final class Database {
         for (BoundLease bound : leases) {
             Lease lease = bound.lease();
             if (!hasAdvancedInWholePool(place, lease) && !hasAdvanced(place, lease.name(), lease.token())) {
-                noteAdvanceOfGrant(lease);
+                Advances.noteGrant(lease);
                 tokens.put(lease.name(), lease.token());
             }
         }
@@ -146,11 +119,7 @@ final class Database {
     /** Records the outcome of an advance. The work has begun, so only the next acquire can act on a rejection. */
     Mono<Void> advancing(
             Supplier<String> place, Map<String, FencingToken> tokens, List<BoundLease> leases, Mono<Void> advance) {
-        return advance.doOnSuccess(done -> tokens.values().forEach(token -> {
-                    advanced.computeIfAbsent(token, first -> new CopyOnWriteArraySet<>())
-                            .add(place.get());
-                    ANYWHERE.add(token);
-                }))
+        return advance.doOnSuccess(done -> tokens.values().forEach(token -> advances.noteAdvanced(token, place.get())))
                 .doOnError(
                         StaleTokenException.class,
                         stale -> leases.stream()

@@ -5,6 +5,7 @@ import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.Advances;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.text.StatementKind;
@@ -168,7 +169,7 @@ final class FencedTransaction {
     private Mono<Void> advancing(
             String place, boolean mayAsk, Function<SortedMap<String, FencingToken>, Mono<Void>> step) {
         SortedMap<String, FencingToken> due = database.toAdvance(place, leases);
-        boolean asks = mayAsk && due.values().stream().anyMatch(Database::hasAdvancedAnywhere);
+        boolean asks = mayAsk && due.values().stream().anyMatch(Advances::hasAdvancedAnywhere);
         return database.advancing(
                 () -> place, due, leases, asks ? protocol.lacking(due).flatMap(step) : step.apply(due));
     }

@@ -3,42 +3,33 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.shared.internal.GrantedTokens;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.util.Collections;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * The leases whose tokens a guard has advanced in one database. An application's own writes under these leases must
- * pass the fence too. Thread-safe. (E23)
+ * Picks the leases of a Context that a guard has fenced in one database, as {@link Advances} has recorded them. An
+ * application's own writes under these leases must pass the fence too. Thread-safe. (E23)
  *
  * @param <C> the driver's type of a connection
  */
 public final class FencedLeases<C> {
 
-    /**
-     * The options of the first guard that has fenced a lease, in any database. The map is static, because work under
-     * that lease can write through any other fenced pool, which must then advance and check it too.
-     */
-    private static final Map<FencingToken, FencingGuardOptions> ANYWHERE =
-            Collections.synchronizedMap(new WeakHashMap<>());
-
-    /** Weak, so that an entry ends with its lease, which holds the token. */
-    private final Map<FencingToken, SqlGuard<C>> advanced = Collections.synchronizedMap(new WeakHashMap<>());
-
+    private final Advances<SqlGuard<C>> advances = new Advances<>();
     private final GuardSchemas schemas = new GuardSchemas();
     private volatile boolean isUsed;
 
     /** Starts to record advances. Until something checks these leases, an advance need not pay for a record. */
     public void use() {
+        GrantedTokens.use();
         isUsed = true;
     }
 
@@ -46,16 +37,19 @@ public final class FencedLeases<C> {
         return isUsed;
     }
 
+    public Advances<?> advances() {
+        return advances;
+    }
+
     /** Returns the place of the fences, which all guards and tools on this database share. */
     GuardSchemas schemas() {
         return schemas;
     }
 
-    void advanced(SqlGuard<C> guard, String resource, FencingToken token) {
+    void add(SqlGuard<C> guard, String resource, FencingToken token) {
         // A connection derives its resources from the lock names of its leases, so no other resource is recorded.
         if (isUsed && resource.equals(token.lock())) {
-            advanced.putIfAbsent(token, guard);
-            ANYWHERE.putIfAbsent(token, guard.runner().options());
+            advances.noteFenced(token, guard, guard.runner().options());
         }
     }
 
@@ -66,7 +60,7 @@ public final class FencedLeases<C> {
         }
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
         context.forEach((key, value) -> {
-            if (value instanceof Lease lease && ANYWHERE.containsKey(lease.token())) {
+            if (value instanceof Lease lease && Advances.optionsOf(lease.token()) != null) {
                 tokens.put(Objects.requireNonNull(lease.token().lock()), lease.token());
             }
         });
@@ -75,7 +69,7 @@ public final class FencedLeases<C> {
 
     /** Returns the options of the guard that has fenced one of the tokens of {@link #anywhere}. */
     public static FencingGuardOptions optionsOf(FencingToken token) {
-        return Objects.requireNonNull(ANYWHERE.get(token));
+        return Objects.requireNonNull(Advances.optionsOf(token));
     }
 
     /** Tells whether the sessions of the pool use different fences, so that a token can be in only some of them. */
@@ -85,7 +79,7 @@ public final class FencedLeases<C> {
 
     /** Tells whether this database has a token. */
     public boolean has(FencingToken token) {
-        return advanced.containsKey(token);
+        return advances.guardOf(token) != null;
     }
 
     /** Returns the fenced leases of a Context, or null if it has none. */
@@ -101,7 +95,7 @@ public final class FencedLeases<C> {
         SortedMap<String, SqlGuard<C>> guards = new TreeMap<>();
         context.forEach((key, value) -> {
             if (value instanceof Lease lease) {
-                SqlGuard<C> guard = advanced.get(lease.token());
+                SqlGuard<C> guard = advances.guardOf(lease.token());
                 String name = lease.token().lock();
                 if (guard != null && name != null && !name.equals(except)) {
                     tokens.put(name, lease.token());

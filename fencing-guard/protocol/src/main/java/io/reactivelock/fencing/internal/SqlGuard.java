@@ -10,6 +10,7 @@ import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.TextCache;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -38,15 +39,15 @@ import reactor.util.context.ContextView;
  * with the grant   withLock, if the lock backend uses the same   that of the grant    Lease.hasAdvanced
  *                  pool and finds the fence free
  * in the write     lockAndWrite, if advancesInWrite()            that of the work     nobody
- * at the first     a thread holds a lease, and uses a fenced     its own, on the      the JDBC guard
+ * at the first     a thread holds a lease, and uses a fenced     its own, on the      Advances
  * JDBC statement   DataSource                                    same connection
- * alone            withLock, advance, and the JDBC guard's write its own              the JDBC guard, if it
- *                                                                                     has sent the advance
+ * alone            withLock, advance, and the JDBC guard's write its own              Advances, if the JDBC
+ *                                                                                     guard has sent it
  * inside a check   check or write meets a token above the fence  that of the caller   nobody
  * }</pre>
  *
- * <p>{@link FencedLeases} has another job: it lists the leases under which the application's own writes are checked.
- * Each route with a commit before the work adds its lease there, through {@link #fenced}.
+ * <p>{@link Advances} also knows the leases under which the application's own writes are checked. Each route with a
+ * commit before the work adds its lease there, through {@link #fenced}.
  *
  * @param <C> the driver's type of a connection
  */
@@ -110,14 +111,28 @@ public final class SqlGuard<C> {
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
         Mono<Void> advance = advanced(outside(resource, token, call.what(), call.result()), resource, token);
-        boolean isRecorded = runner.fenced().isUsed() || chains.isUsed();
-        return isRecorded ? advance.doOnSuccess(done -> fenced(resource, token)) : advance;
+        return isRecorded()
+                ? keptWithLeases(List.of(token), advance.doOnSuccess(done -> fenced(resource, token)))
+                : advance;
     }
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
         Fences.Call<Void> call = fences.advance(tokens, () -> progress().andThen(this::fenced));
-        return observed(
+        Mono<Void> advance = observed(
                 NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
+        return isRecorded() ? keptWithLeases(List.copyOf(tokens.values()), advance) : advance;
+    }
+
+    private boolean isRecorded() {
+        return runner.fenced().isUsed() || chains.isUsed();
+    }
+
+    /** A caller can pass equal copies of its leases' tokens. */
+    private static Mono<Void> keptWithLeases(List<FencingToken> tokens, Mono<Void> advance) {
+        return Mono.deferContextual(context -> {
+            tokens.forEach(token -> Advances.keepWithLease(token, context));
+            return advance;
+        });
     }
 
     public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
@@ -227,8 +242,8 @@ public final class SqlGuard<C> {
 
     /** Records that the fence has a lease's token, so that the application's own writes under that lease are checked. */
     public void fenced(String resource, FencingToken token) {
-        runner.fenced().advanced(this, resource, token);
-        chains.advanced(this, resource, token);
+        runner.fenced().add(this, resource, token);
+        chains.add(this, resource, token);
     }
 
     /**
