@@ -1,6 +1,11 @@
 -- Creates the tables and procedures of the locks, for MySQL 8.0.29 and MariaDB 10.11 or newer. The script is idempotent
 -- and changes no lock. It needs CREATE and CREATE ROUTINE on the database.
 --
+-- called by       routines (reactive_lock_...)
+-- --------------  -----------------------------------------------------------------------------------------------------
+-- this release    acquire_1, release_1, listen_1, require_writable_1, clean_1
+-- other routines  begin_1, ring_1, hand_off_1
+--
 -- Neither server can replace a procedure atomically. A procedure therefore never changes: its successor gets the next
 -- number. The script has no functions, because an ordinary user cannot create one while the binary log is on.
 --

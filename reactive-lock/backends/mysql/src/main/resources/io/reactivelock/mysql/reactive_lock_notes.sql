@@ -1,4 +1,8 @@
 -- Creates the table and procedures of notes. Run it after reactive_lock.sql, which explains the conventions.
+--
+-- called by     routines (reactive_lock_...)
+-- ------------  -------------------------------------------------------------------------------------------------------
+-- this release  note_write_1, note_clean_1
 # /*
 DELIMITER //
 # */

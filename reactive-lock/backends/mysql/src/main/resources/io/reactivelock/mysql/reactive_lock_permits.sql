@@ -1,4 +1,9 @@
 -- Creates the tables and procedures of permits. Run it after reactive_lock.sql, which explains the conventions.
+--
+-- called by       routines (reactive_lock_...)
+-- --------------  -----------------------------------------------------------------------------------------------------
+-- this release    permit_acquire_1, permit_release_1, permit_clean_1
+-- other routines  permit_expire_1, permit_hand_off_1
 # /*
 DELIMITER //
 # */

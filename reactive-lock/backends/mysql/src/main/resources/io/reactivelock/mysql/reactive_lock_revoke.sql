@@ -1,5 +1,9 @@
 -- Creates the procedures for operators. Run it after reactive_lock.sql, which explains the conventions.
 --
+-- called by     routines (reactive_lock_...)
+-- ------------  -------------------------------------------------------------------------------------------------------
+-- this release  revoke_1, release_revoked_1, permit_revoke_1
+--
 -- A revocation replaces a holder by its stand-in, and tells the holder's client of the loss. A stand-in claims no
 -- hand-off, so its expiry must not count against the waiters of that client.
 # /*

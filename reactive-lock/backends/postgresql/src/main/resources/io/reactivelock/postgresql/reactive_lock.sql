@@ -1,6 +1,15 @@
 -- Creates or upgrades the tables and functions of the locks, for PostgreSQL 13 or newer. The script is idempotent and
 -- changes no lock. It needs CREATE on the schema and ownership of the existing objects.
 --
+-- called by            routines (reactive_lock_...)
+-- -------------------  ------------------------------------------------------------------------------------------------
+-- this release         acquire_2, acquire_3, fence_2, release_2, leave_2, renew, permit_acquire_2, permit_release_2,
+--                      permit_renew_2, write_note, read_note, clean, micros, release, permit_release
+-- other routines       next_token, pass_over, hand_off_2, store, fence, permit_token_2, permit_hand_off_2
+-- only older releases  acquire, leave, permit_acquire, permit_renew
+--
+-- Only a revocation calls release and permit_release, which older schemas have too.
+--
 -- The script is one statement, so it is atomic however a tool splits scripts. Every function that it calls is in
 -- pg_catalog or is schema-qualified, so objects of other users on the search_path are never called (CVE-2018-1058).
 --
