@@ -3,6 +3,7 @@ package io.reactivelock.jdbc;
 import io.r2dbc.spi.ConnectionMetadata;
 import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.sql.internal.drivers.BridgedConnection;
+import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import io.reactivelock.sql.internal.drivers.JdbcWire;
 import io.reactivelock.sql.internal.drivers.Wire;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
@@ -59,7 +60,12 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     private volatile @Nullable Statement running;
 
     private BridgedJdbcConnection(
-            Source source, Connection connection, Executor thread, Database database, Duration replyTimeout)
+            Source source,
+            Connection connection,
+            Connection driver,
+            Executor thread,
+            Database database,
+            Duration replyTimeout)
             throws SQLException {
         this.source = source;
         this.connection = connection;
@@ -70,9 +76,9 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
         this.product = new Product(
                 connection.getMetaData().getDatabaseProductName(),
                 connection.getMetaData().getDatabaseProductVersion());
-        this.driver = JdbcConnections.ofDriver(connection);
+        this.driver = driver;
         this.showsNotifications = PgJdbc.IS_PRESENT && PgJdbc.Driver.isBehind(connection);
-        this.greetedId = showsNotifications ? PgJdbc.Driver.greetedId(connection) : JdbcWire.greetedId(driver);
+        this.greetedId = showsNotifications ? PgJdbc.Driver.greetedId(connection) : JdbcDrivers.greetedId(driver);
         this.needsTransaction = database == Database.POSTGRESQL
                 && connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED;
         this.canceller = showsNotifications ? PgJdbc.Driver.canceller(connection) : this::cancelStatement;
@@ -84,10 +90,12 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
             Executor thread = Threads.serial();
             return Threads.run(thread, () -> {
                 Connection connection = source.open();
+                Connection driver = connection;
                 try {
-                    return new BridgedJdbcConnection(source, connection, thread, database, replyTimeout);
+                    driver = JdbcConnections.ofDriver(connection);
+                    return new BridgedJdbcConnection(source, connection, driver, thread, database, replyTimeout);
                 } catch (SQLException | RuntimeException e) {
-                    source.evict(connection);
+                    source.evict(connection, driver);
                     connection.close();
                     throw e;
                 }
@@ -226,7 +234,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     private @Nullable Void disconnect() throws SQLException {
         try (connection) {
             if (source.mayBePooled() && (isUnusable || !tryRestore())) {
-                source.evict(connection);
+                source.evict(connection, driver);
             }
         }
         return null;

@@ -1,6 +1,7 @@
 package io.reactivelock.jdbc;
 
 import io.reactivelock.sql.internal.pools.JdbcConnections;
+import io.reactivelock.sql.internal.pools.PoolTwin;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -14,7 +15,7 @@ interface Source {
     boolean mayBePooled();
 
     /** Keeps a pool from lending a connection again. The caller still closes it. */
-    void evict(Connection connection);
+    void evict(Connection connection, Connection ofDriver);
 
     /** Returns the JDBC URL, if it is known without a connection. */
     Optional<String> url();
@@ -25,16 +26,7 @@ interface Source {
     }
 
     static Source of(DataSource dataSource) throws SQLException {
-        return hasHikari() && BesideHikari.supports(dataSource) ? BesideHikari.of(dataSource) : new Plain(dataSource);
-    }
-
-    private static boolean hasHikari() {
-        try {
-            Class.forName("com.zaxxer.hikari.HikariDataSource", false, Source.class.getClassLoader());
-            return true;
-        } catch (ClassNotFoundException absent) {
-            return false;
-        }
+        return PoolTwin.of(dataSource).<Source>map(BesidePool::new).orElseGet(() -> new Plain(dataSource));
     }
 
     default Database database() throws SQLException {
@@ -47,7 +39,34 @@ interface Source {
         }
     }
 
-    /** A {@code DataSource} of which nothing is known. */
+    /** Opens connections outside a pool, because threads that wait for a lock can hold all that are inside it. */
+    record BesidePool(PoolTwin twin) implements Source {
+        @Override
+        public Connection open() throws SQLException {
+            return twin.connect();
+        }
+
+        @Override
+        public boolean mayBePooled() {
+            return false;
+        }
+
+        /** No pool knows the connection, so its close suffices. */
+        @Override
+        public void evict(Connection connection, Connection ofDriver) {}
+
+        @Override
+        public Optional<String> url() {
+            return twin.url();
+        }
+
+        @Override
+        public Optional<DataSource> poolWithSameTables() {
+            return twin.poolWithSameTables();
+        }
+    }
+
+    /** A {@code DataSource} that lends the backend its connections. */
     record Plain(DataSource dataSource) implements Source {
         @Override
         public Connection open() throws SQLException {
@@ -60,8 +79,8 @@ interface Source {
         }
 
         @Override
-        public void evict(Connection connection) {
-            JdbcConnections.evict(dataSource, connection);
+        public void evict(Connection connection, Connection ofDriver) {
+            JdbcConnections.evict(dataSource, connection, ofDriver);
         }
 
         @Override

@@ -19,6 +19,7 @@ import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.fencing.r2dbc.OnceSubject;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.tools.Once;
+import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.reactor.ReactorFencingGuard;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.vertx.VertxLockClient;
@@ -74,6 +75,11 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
         assertThat(view.fenceOff(resource, first.value()).block(PATIENCE)).isTrue();
 
         assertThatThrownBy(() -> view.advance(resource, first).block(PATIENCE)).isInstanceOf(StaleTokenException.class);
+    }
+
+    @Test
+    void findsTheSizeOfTheClientsPool() {
+        assertThat(ClientInternals.maxSize(only)).isOne();
     }
 
     enum ContextKind {

@@ -3,6 +3,8 @@ package io.reactivelock.fencing.jdbc;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.sql.internal.ProductNames;
+import io.reactivelock.sql.internal.drivers.JdbcDrivers;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -30,15 +32,11 @@ enum Product {
         if (product == null) {
             throw unfit("the database must be PostgreSQL, MySQL or MariaDB, but was " + about.getDatabaseProductName());
         }
-        if (product.isMySql() && url(about).contains("transactionreplay=true")) {
+        if (product.isMySql() && JdbcDrivers.replaysTransactions(JdbcConnections.ofDriver(connection))) {
             throw unfit("transactionReplay must be false: the driver would repeat a transaction that has committed, or"
                     + " whose reads are outdated");
         }
         return product;
-    }
-
-    private static String url(DatabaseMetaData about) throws SQLException {
-        return String.valueOf(about.getURL()).toLowerCase(Locale.ROOT);
     }
 
     private static FencingGuardException unfit(String rule) {

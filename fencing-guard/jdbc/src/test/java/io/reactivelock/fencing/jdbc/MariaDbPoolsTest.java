@@ -80,7 +80,7 @@ class MariaDbPoolsTest {
             String severed;
             try (Connection connection = pool.getConnection()) {
                 severed = PoolOfOne.ask(connection, shared.sessionId());
-                JdbcConnections.evict(pool, connection);
+                JdbcConnections.evict(pool, connection, JdbcConnections.ofDriver(connection));
             }
 
             try (Connection next = pool.getConnection()) {

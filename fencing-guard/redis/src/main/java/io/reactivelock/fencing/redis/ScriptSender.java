@@ -1,12 +1,13 @@
 package io.reactivelock.fencing.redis;
 
+import static io.reactivelock.shared.internal.ForeignMember.field;
+
 import io.lettuce.core.AbstractRedisReactiveCommands;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.StatefulRedisConnectionImpl;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.reactive.RedisScriptingReactiveCommands;
-import io.lettuce.core.cluster.StatefulRedisClusterConnectionImpl;
 import io.lettuce.core.codec.RedisCodec;
 import io.lettuce.core.codec.StringCodec;
 import io.lettuce.core.output.CommandOutput;
@@ -15,9 +16,11 @@ import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.netty.buffer.ByteBuf;
+import io.reactivelock.shared.internal.ForeignMember;
+import io.reactivelock.shared.internal.ForeignType;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.time.Duration;
+import java.util.Objects;
 import reactor.core.publisher.Flux;
 import reactor.util.retry.Retry;
 
@@ -30,6 +33,11 @@ final class ScriptSender extends BaseRedisCommandBuilder<String, String> {
     private static final String SUBSTITUTE = "return redis.error_reply('NOTREPEATED the script was not sent again')";
 
     private static final Duration RECONNECT_PAUSE = Duration.ofMillis(100);
+
+    private static final ForeignMember CODEC_OF_CLUSTER = field(
+            new ForeignType(
+                    member -> member.setAccessible(true), "io.lettuce.core.cluster.StatefulRedisClusterConnectionImpl"),
+            "codec");
 
     private final AbstractRedisReactiveCommands<String, String> commands;
 
@@ -53,9 +61,7 @@ final class ScriptSender extends BaseRedisCommandBuilder<String, String> {
     @SuppressWarnings("unchecked") // the field has the type parameters of its connection
     private static RedisCodec<String, String> codecOfCluster(StatefulConnection<String, String> connection) {
         try {
-            Field codec = StatefulRedisClusterConnectionImpl.class.getDeclaredField("codec");
-            codec.setAccessible(true);
-            return (RedisCodec<String, String>) codec.get(connection);
+            return (RedisCodec<String, String>) Objects.requireNonNull(CODEC_OF_CLUSTER.of(connection));
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("the codec of this connection cannot be read; use Lettuce 7", e);
         }

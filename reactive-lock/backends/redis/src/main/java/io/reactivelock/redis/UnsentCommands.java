@@ -1,5 +1,7 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.shared.internal.ForeignMember.field;
+
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
@@ -8,8 +10,9 @@ import io.lettuce.core.protocol.DefaultEndpoint;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
-import java.lang.reflect.Field;
-import java.util.concurrent.atomic.AtomicBoolean;
+import io.reactivelock.shared.internal.ForeignMember;
+import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.HiddenPart;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -20,7 +23,12 @@ import reactor.util.Loggers;
 final class UnsentCommands {
 
     private static final Logger LOG = Loggers.getLogger(UnsentCommands.class);
-    private static final AtomicBoolean WARNED = new AtomicBoolean();
+
+    private static final ForeignMember CHANNEL = field(named("io.lettuce.core.protocol.DefaultEndpoint"), "channel");
+
+    /** The default writer of Lettuce 7 extends the first of these, and gives it the same delegate. */
+    private static final ForeignMember INNER_WRITER = field(
+            named("io.lettuce.core.protocol.CommandExpiryWriter", "io.lettuce.core.CommandListenerWriter"), "delegate");
 
     private UnsentCommands() {}
 
@@ -44,27 +52,22 @@ final class UnsentCommands {
     private static void dropAtClose(Object outermost) {
         try {
             Object writer = outermost;
-            while (!(writer instanceof DefaultEndpoint)) {
-                writer = read(writer.getClass(), "delegate", writer);
+            while (writer != null && !(writer instanceof DefaultEndpoint)) {
+                writer = INNER_WRITER.of(writer);
             }
-            if (read(DefaultEndpoint.class, "channel", writer) instanceof Channel channel) {
+            if (CHANNEL.of(writer) instanceof Channel channel) {
                 channel.config().setOption(ChannelOption.SO_LINGER, 0);
             }
         } catch (ChannelException closed) {
             LOG.trace("The socket is closed already");
-        } catch (ReflectiveOperationException | RuntimeException otherVersion) {
-            if (WARNED.compareAndSet(false, true)) {
-                LOG.warn(
-                        "This version of Lettuce hides its socket. After a network outage, an abandoned acquire can"
-                                + " therefore keep its lock for one lease time.",
-                        otherVersion);
-            }
+        } catch (ReflectiveOperationException otherVersion) {
+            LOG.debug("Could not find the socket of a connection", otherVersion);
+            HiddenPart.logOnce("This version of Lettuce hides its socket. After a network outage, an abandoned acquire"
+                    + " can therefore keep its lock for one lease time. Use the version that this library depends on.");
         }
     }
 
-    private static Object read(Class<?> type, String name, Object owner) throws ReflectiveOperationException {
-        Field field = type.getDeclaredField(name);
-        field.setAccessible(true);
-        return field.get(owner);
+    private static ForeignType named(String... names) {
+        return new ForeignType(member -> member.setAccessible(true), names);
     }
 }

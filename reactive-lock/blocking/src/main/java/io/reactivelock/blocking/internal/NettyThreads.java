@@ -1,43 +1,47 @@
 package io.reactivelock.blocking.internal;
 
-import java.lang.reflect.Method;
-import org.jspecify.annotations.Nullable;
-import reactor.util.Loggers;
+import static io.reactivelock.shared.internal.ForeignMember.method;
+
+import io.reactivelock.shared.internal.ForeignMember;
+import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.HiddenPart;
 
 /**
  * Recognises Netty's event loops, and so those of Vert.x and Lettuce, without a dependency on Netty. The class of the
  * thread cannot tell: Vert.x workers and Netty's executors for blocking handlers have the same one.
  */
 final class NettyThreads {
-    private static final @Nullable NettyThreads NETTY = find();
+    private static final ForeignType EVENT_LOOPS = named("io.netty.channel.EventLoop");
+    private static final ForeignMember CURRENT_EXECUTOR =
+            method(named("io.netty.util.internal.ThreadExecutorMap"), "currentExecutor");
 
-    private final Method currentExecutor;
-    private final Class<?> eventLoop;
+    private static final boolean ARE_RECOGNISED = probe();
 
-    private NettyThreads(Method currentExecutor, Class<?> eventLoop) {
-        this.currentExecutor = currentExecutor;
-        this.eventLoop = eventLoop;
+    private NettyThreads() {}
+
+    private static ForeignType named(String name) {
+        return new ForeignType(member -> member.setAccessible(true), name);
     }
 
-    private static @Nullable NettyThreads find() {
+    private static boolean probe() {
+        if (EVENT_LOOPS.visibleFrom(NettyThreads.class).isEmpty()) {
+            return false;
+        }
         try {
-            Class<?> eventLoop = Class.forName("io.netty.channel.EventLoop");
-            Method current =
-                    Class.forName("io.netty.util.internal.ThreadExecutorMap").getMethod("currentExecutor");
-            current.invoke(null); // fails here, once, if the module system denies the access
-            return new NettyThreads(current, eventLoop);
-        } catch (ClassNotFoundException withoutNetty) {
-            return null;
-        } catch (ReflectiveOperationException e) {
-            Loggers.getLogger(NettyThreads.class)
-                    .warn("Netty's event loops cannot be recognised, so blocking calls on them are not rejected", e);
-            return null;
+            CURRENT_EXECUTOR.callFrom(NettyThreads.class);
+            return true;
+        } catch (ReflectiveOperationException otherVersion) {
+            HiddenPart.logOnce("Netty's event loops cannot be recognised, so blocking calls on them are not rejected."
+                    + " Use Netty 4.1 or 4.2, and on the module path export io.netty.util.internal to"
+                    + " io.reactivelock.blocking.");
+            return false;
         }
     }
 
     static boolean isInEventLoop() {
         try {
-            return NETTY != null && NETTY.eventLoop.isInstance(NETTY.currentExecutor.invoke(null));
+            Object executor = ARE_RECOGNISED ? CURRENT_EXECUTOR.callFrom(NettyThreads.class) : null;
+            return executor != null && EVENT_LOOPS.isInstance(executor);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("Netty did not report the executor of this thread", e);
         }

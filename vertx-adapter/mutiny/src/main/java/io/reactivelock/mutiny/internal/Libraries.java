@@ -2,16 +2,11 @@ package io.reactivelock.mutiny.internal;
 
 import java.lang.reflect.Method;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import reactor.util.Loggers;
 
 /** Reflection on optional libraries, whose internal names depend on their version. */
 final class Libraries {
-    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
-
     private Libraries() {}
 
     /** Returns the first of the classes that exists. */
@@ -43,12 +38,6 @@ final class Libraries {
             throw e.getCause() instanceof RuntimeException own
                     ? own
                     : new IllegalStateException("cannot call " + method, e);
-        }
-    }
-
-    static void warnOnce(String message) {
-        if (WARNED.add(message)) {
-            Loggers.getLogger(Libraries.class).warn(message);
         }
     }
 }

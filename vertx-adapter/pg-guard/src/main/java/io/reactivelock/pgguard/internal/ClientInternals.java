@@ -1,145 +1,142 @@
 package io.reactivelock.pgguard.internal;
 
+import static io.reactivelock.shared.internal.ForeignMember.field;
+import static io.reactivelock.shared.internal.ForeignMember.method;
+
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
+import io.reactivelock.shared.internal.ForeignMember;
+import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.HiddenPart;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.SqlConnectOptions;
 import io.vertx.sqlclient.SqlConnection;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
-import java.lang.reflect.Field;
-import java.lang.reflect.InaccessibleObjectException;
-import java.lang.reflect.Method;
-import java.util.List;
-import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import reactor.util.Loggers;
 
 /**
- * Facts and actions for which the SQL client has no public method. Reflection is needed because Vert.x 5.0 and 5.1
- * moved the classes, but kept their method names.
+ * Facts and actions for which the SQL client has no public method. Each version of Vert.x moves the classes, but keeps
+ * their names. A wrapper or a version that hides a part causes one warning.
  */
 public final class ClientInternals {
-    private static final Logger LOG = System.getLogger(ClientInternals.class.getName());
+    private static final String ADVICE = "Pass the client's own pool without a wrapper, on Vert.x 4.5 to 5.2. On the"
+            + " module path, open the client's packages to io.reactivelock.pgguard.";
 
-    /** A cache, because each call of the guard needs these methods. */
-    private static final ClassValue<Map<String, Method>> METHODS = new ClassValue<>() {
-        @Override
-        protected Map<String, Method> computeValue(Class<?> type) {
-            return new ConcurrentHashMap<>();
-        }
-    };
+    static final HiddenPart SOCKET = part(
+            "its socket",
+            "a dead connection is found only at the limit of its call, and an abandoned statement can still arrive"
+                    + " after a network outage");
+    static final HiddenPart INTERRUPT =
+            part("its cancel request", "an abandoned statement keeps its row locks until it ends by itself");
+    private static final HiddenPart DECODER =
+            part("its decoder", "the guard asks the server for the state of a transaction, in a further statement");
+    private static final HiddenPart OPTIONS =
+            part("its options", "the guard needs more round trips, and borrows its second connection from the pool");
+    private static final HiddenPart EVENT_LOOP =
+            part("its event loop", "the pool may lend a connection again that the guard has just closed");
+    private static final HiddenPart SIZE =
+            part("its size", "requests with an idempotency key can take all connections unless you set maxRunning");
 
-    private static final Class<?> CONNECTION = connectionType();
+    private static final ForeignMember POOLED = method(ofClient("SqlConnectionInternal"), "unwrap");
+    private static final ForeignMember BARE = method(ofClient("Connection"), "unwrap");
 
-    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+    private static final ForeignType SESSIONS = ofClient("SocketConnectionBase");
+    private static final ForeignMember NET_SOCKET = method(SESSIONS, "socket");
+    private static final ForeignMember CONTEXT = method(SESSIONS, "context");
+    private static final ForeignMember CONNECT_OPTIONS = method(SESSIONS, "connectOptions");
+    private static final ForeignMember HANDLERS =
+            method(named("io.vertx.core.*.NetSocketInternal"), "channelHandlerContext");
+
+    /** The classes come first, because the module of Vert.x 5 does not export their interface. */
+    private static final ForeignMember DRIVER =
+            method(ofClient("CloseablePool", "PoolBase", "PoolImpl", "SqlClientInternal"), "driver");
+
+    // The layers around the size of a pool
+    private static final ForeignMember DELEGATE = field(ofClient("CloseablePool", "PoolBase"), "delegate");
+    private static final ForeignMember RESOURCE = method(named("io.vertx.core.*.CloseableResource"), "get");
+    private static final ForeignMember CONNECTIONS = field(ofClient("PoolImpl"), "pool");
+    private static final ForeignMember MAX_SIZE = field(ofClient("SqlConnectionPool"), "maxSize");
 
     private ClientInternals() {}
 
-    /** Warns once for each class of an object that hides a part, and names the protection that is lost with it. */
-    static void warnOnce(Object owner, String partAndEffect) {
-        String event = owner.getClass().getName() + " hides " + partAndEffect;
-        if (WARNED.add(event)) {
-            Loggers.getLogger(ClientInternals.class)
-                    .warn("{}. Pass the client's own pool without a wrapper, on Vert.x 4.5 to 5.2.", event);
-        }
+    private static HiddenPart part(String part, String effect) {
+        return new HiddenPart(part, effect, ADVICE);
     }
 
-    private static Class<?> connectionType() {
-        for (String folder : List.of("internal", "impl")) {
-            try {
-                return Class.forName("io.vertx.sqlclient." + folder + ".SqlConnectionInternal");
-            } catch (ClassNotFoundException otherVersion) {
-                LOG.log(Level.TRACE, "This version of Vert.x has the class in another package", otherVersion);
-            }
-        }
-        return SqlConnection.class;
+    private static ForeignType ofClient(String... simpleNames) {
+        return named(Stream.of(simpleNames)
+                .map(name -> "io.vertx.sqlclient.*." + name)
+                .toArray(String[]::new));
+    }
+
+    private static ForeignType named(String... names) {
+        return new ForeignType(member -> member.setAccessible(true), names);
     }
 
     /** Tells whether the pool shows the MySQL driver. Needs neither client on the class path. */
     public static boolean isMySql(Pool pool) {
         try {
-            Object driver = pool.getClass().getMethod("driver").invoke(pool);
+            Object driver = DRIVER.of(pool);
             return driver != null && driver.getClass().getName().startsWith("io.vertx.mysqlclient.");
-        } catch (ReflectiveOperationException hidden) { // a wrapper, or a package that its module does not export
+        } catch (ReflectiveOperationException hidden) { // the first statement fails if the pool is MySQL's after all
             return false;
         }
     }
 
     /** Returns the most connections of a pool, or 0 if a wrapper or another version of the client hides them. */
     public static int maxSize(Pool pool) {
-        try {
-            Object layer = pool;
-            for (int depth = 0; depth < 8 && !(layer instanceof Integer); depth++) {
-                layer = inner(layer);
-            }
-            if (layer instanceof Integer size) {
-                return size;
-            }
-        } catch (ReflectiveOperationException | InaccessibleObjectException hidden) {
-            LOG.log(Level.TRACE, "The pool hides its size", hidden);
-        }
-        warnOnce(
-                pool,
-                "its size, so requests with an idempotency key can take all connections unless you set maxRunning");
-        return 0;
+        return SIZE.reach(pool, () -> (Integer) MAX_SIZE.of(CONNECTIONS.of(innermost(pool))))
+                .orElse(0);
     }
 
-    /** Returns the next of the client's layers around the size of a pool. Their number depends on the version. */
-    private static Object inner(Object layer) throws ReflectiveOperationException {
-        for (Class<?> type = layer.getClass(); type.getName().startsWith("io.vertx."); type = type.getSuperclass()) {
-            for (Field field : type.getDeclaredFields()) {
-                if (field.getName().equals(type.getSimpleName().equals("SqlConnectionPool") ? "maxSize" : "pool")
-                        || field.getName().equals("delegate")) {
-                    field.setAccessible(true);
-                    return field.get(layer);
-                }
-            }
+    /** The number of layers around a pool depends on the version. */
+    private static @Nullable Object innermost(@Nullable Object layer) throws ReflectiveOperationException {
+        if (layer == null || CONNECTIONS.type().isInstance(layer)) {
+            return layer;
         }
-        if (!layer.getClass().getName().startsWith("io.vertx.")) {
-            throw new NoSuchFieldException("a wrapper of the application");
-        }
-        Method get = layer.getClass().getMethod("get");
-        get.setAccessible(true);
-        return get.invoke(layer);
+        return innermost((DELEGATE.type().isInstance(layer) ? DELEGATE : RESOURCE).of(layer));
     }
 
     /** Returns an object that stays the same for each borrower of one session, or the connection if a wrapper hides it. */
     static Object session(SqlConnection connection) {
         try {
-            return bare(connection);
-        } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
+            return Objects.requireNonNullElse(bare(connection), connection);
+        } catch (ReflectiveOperationException hidden) { // each part of the session warns when it is needed
             return connection;
         }
     }
 
     /** Returns the handlers of the channel of a {@link #session}, if the client shows them. */
     static Optional<ChannelPipeline> pipeline(Object session) {
+        return SOCKET.reach(session, () -> (ChannelHandlerContext) HANDLERS.of(NET_SOCKET.of(session)))
+                .map(ChannelHandlerContext::pipeline);
+    }
+
+    /** Adds a handler ahead of the client's decoder, and returns false if the connection is closed or hides that. */
+    static boolean addBeforeDecoder(ChannelPipeline pipeline, String name, ChannelHandler handler) {
         try {
-            Method socket = method(session.getClass(), "socket");
-            Object handlers =
-                    method(socket.getReturnType(), "channelHandlerContext").invoke(socket.invoke(session));
-            return Optional.of(((ChannelHandlerContext) handlers).pipeline());
-        } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
-            return Optional.empty();
+            pipeline.addBefore("codec", name, handler);
+            return true;
+        } catch (NoSuchElementException noDecoder) {
+            if (pipeline.channel().isOpen()) { // a closed channel has lost its handlers
+                DECODER.warnOnce(pipeline);
+            }
+            return false;
         }
     }
 
     /** Returns the options of a {@link #session}, if the client shows them. */
     static Optional<SqlConnectOptions> options(Object session) {
-        try {
-            Field field = session.getClass().getDeclaredField("connectOptions");
-            field.setAccessible(true);
-            return Optional.ofNullable((SqlConnectOptions) field.get(session));
-        } catch (ReflectiveOperationException | InaccessibleObjectException | ClassCastException hidden) {
-            return Optional.empty();
-        }
+        return OPTIONS.reach(session, () -> (SqlConnectOptions) CONNECT_OPTIONS.of(session));
     }
 
     /** Returns a factory of pools with one connection like a {@link #session}, if the client shows its options. */
@@ -151,11 +148,7 @@ public final class ClientInternals {
 
     /** Returns the context on whose event loop a {@link #session} runs, if the client shows it. */
     static Optional<Context> context(Object session) {
-        try {
-            return Optional.of((Context) method(session.getClass(), "context").invoke(session));
-        } catch (ReflectiveOperationException | ClassCastException hidden) {
-            return Optional.empty();
-        }
+        return EVENT_LOOP.reach(session, () -> (Context) CONTEXT.of(session));
     }
 
     /**
@@ -163,14 +156,14 @@ public final class ClientInternals {
      */
     static void closeSocket(SqlConnection connection) {
         try {
-            Object bare = bare(connection);
-            ((NetSocket) method(bare.getClass(), "socket").invoke(bare)).close();
-        } catch (ReflectiveOperationException | IllegalArgumentException e) {
-            LOG.log(
-                    Level.WARNING,
-                    "Could not close an unusable database connection. The pool has lost one connection. Give the"
-                            + " guard a pool that does not wrap its connections",
-                    e);
+            ((NetSocket) Objects.requireNonNull(NET_SOCKET.of(bare(connection)))).close();
+        } catch (ReflectiveOperationException e) {
+            // Each of these failures costs the pool a connection, so each one is logged.
+            Loggers.getLogger(ClientInternals.class)
+                    .warn(
+                            "Could not close an unusable database connection. The pool has lost one connection. Give"
+                                    + " the guard a pool that does not wrap its connections",
+                            e);
         }
     }
 
@@ -179,26 +172,10 @@ public final class ClientInternals {
      * removes in the same task of the socket's event loop. That can be another thread than the borrower's.
      */
     static void afterEviction(SqlConnection connection, Runnable action) {
-        try {
-            Object bare = bare(connection);
-            ((Context) bare.getClass().getMethod("context").invoke(bare)).runOnContext(removed -> action.run());
-        } catch (ReflectiveOperationException | IllegalArgumentException hidden) {
-            action.run();
-        }
+        context(session(connection)).ifPresentOrElse(loop -> loop.runOnContext(removed -> action.run()), action);
     }
 
-    private static Object bare(SqlConnection connection) throws ReflectiveOperationException {
-        Method unwrap = method(CONNECTION, "unwrap");
-        return method(unwrap.getReturnType(), "unwrap").invoke(unwrap.invoke(connection));
-    }
-
-    private static Method method(Class<?> type, String name) throws NoSuchMethodException {
-        Map<String, Method> known = METHODS.get(type);
-        Method method = known.get(name);
-        if (method == null) {
-            method = type.getMethod(name);
-            known.put(name, method);
-        }
-        return method;
+    private static @Nullable Object bare(SqlConnection connection) throws ReflectiveOperationException {
+        return BARE.of(POOLED.of(connection));
     }
 }

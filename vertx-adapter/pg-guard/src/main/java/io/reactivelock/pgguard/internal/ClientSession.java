@@ -133,8 +133,7 @@ class ClientSession implements SqlSession<SqlConnection> {
 
     @Override
     public void abort() {
-        ClientInternals.warnOnce(
-                identity, "its socket, so an abandoned statement can still arrive after a network outage");
+        ClientInternals.SOCKET.warnOnce(identity);
         sever();
     }
 

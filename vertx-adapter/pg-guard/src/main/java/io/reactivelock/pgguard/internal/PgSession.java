@@ -69,9 +69,7 @@ final class PgSession extends ClientSession {
         wasInterrupted = true;
         return connection() instanceof PgConnection pg
                 ? Futures.toMono(pg.cancelRequest())
-                : Mono.fromRunnable(() -> ClientInternals.warnOnce(
-                        connection(),
-                        "its cancel request, so an abandoned statement keeps its row locks until it ends by itself"));
+                : Mono.fromRunnable(() -> ClientInternals.INTERRUPT.warnOnce(connection()));
     }
 
     /** The client does not wait until the server has read a cancel request, which could hit the next borrower. */

@@ -5,7 +5,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.reactivelock.fencing.internal.session.SqlSession;
-import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,13 +28,8 @@ final class ReadyForQuery extends ChannelInboundHandlerAdapter {
         if (pipeline.get(NAME) instanceof ReadyForQuery known) {
             return known;
         }
-        try {
-            ReadyForQuery reader = new ReadyForQuery();
-            pipeline.addBefore("codec", NAME, reader);
-            return reader;
-        } catch (NoSuchElementException | IllegalArgumentException closedOrUnknown) {
-            return null;
-        }
+        ReadyForQuery reader = new ReadyForQuery();
+        return ClientInternals.addBeforeDecoder(pipeline, NAME, reader) ? reader : null;
     }
 
     @Override

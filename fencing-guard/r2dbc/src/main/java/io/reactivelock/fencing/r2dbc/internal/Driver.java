@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.reactivelock.sql.internal.drivers.PooledConnections;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 
 /** The drivers, which differ in how they run a series and report a result. R2DBC leaves both open. */
 enum Driver {
@@ -19,6 +20,6 @@ enum Driver {
             return POSTGRESQL;
         }
         Object metadata = PooledConnections.bare(session.connection()).getMetadata();
-        return metadata.getClass().getName().startsWith("org.mariadb.") ? MARIADB : MYSQL;
+        return R2dbcDrivers.isOfMariaDb(metadata) ? MARIADB : MYSQL;
     }
 }

@@ -7,6 +7,7 @@ import io.r2dbc.spi.Statement;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.shared.internal.TextCache;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
@@ -36,7 +37,7 @@ final class DriverStatements {
             // a fetch size would make the driver prepare a text of several statements
             return connection.createStatement(text).fetchSize(0);
         }
-        boolean sendsTypes = !isMySql && !sql.isOfUser() && R2dbcPool.isOfDriver(PooledConnections.bare(connection));
+        boolean sendsTypes = !isMySql && !sql.isOfUser() && R2dbcDrivers.isOfDriver(PooledConnections.bare(connection));
         Statement statement = connection.createStatement(sendsTypes ? WITHOUT_CASTS.of(text) : text);
         int index = 0;
         for (Object value : sql.values()) {

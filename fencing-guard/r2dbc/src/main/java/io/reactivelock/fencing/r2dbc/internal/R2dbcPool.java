@@ -17,6 +17,7 @@ import io.reactivelock.sql.internal.ProductNames;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +25,6 @@ import reactor.core.publisher.Mono;
 
 /** An application's {@link ConnectionFactory} as a source of sessions. */
 public final class R2dbcPool implements SqlPool<Connection> {
-    private static final String[] DRIVERS = {"io.r2dbc.postgresql.", "org.mariadb.r2dbc.", "io.asyncer.r2dbc.mysql."};
-
     private final ConnectionFactory factory;
     private final boolean isMySql;
     private final ReplyTimeouts timeouts;
@@ -80,16 +79,7 @@ public final class R2dbcPool implements SqlPool<Connection> {
     }
 
     static boolean hasDriver(ConnectionFactory factory) {
-        return isOfDriver(PooledConnections.bare(factory));
-    }
-
-    static boolean isOfDriver(Object part) {
-        for (String driver : DRIVERS) {
-            if (part.getClass().getName().startsWith(driver)) {
-                return true;
-            }
-        }
-        return false;
+        return R2dbcDrivers.isOfDriver(PooledConnections.bare(factory));
     }
 
     private Mono<SqlSession<Connection>> borrow(ConnectionFactory from) {

@@ -1,10 +1,6 @@
 package io.reactivelock.sql.internal.drivers;
 
-import static io.reactivelock.sql.internal.drivers.DriverMembers.at;
-
-import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.net.Socket;
 import java.net.SocketOption;
 import java.net.StandardSocketOptions;
@@ -12,7 +8,6 @@ import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -24,37 +19,9 @@ public record JdbcWire(Socket socket) implements Wire {
 
     private static final Logger LOG = Loggers.getLogger(JdbcWire.class);
 
-    /** Returns the socket of a connection from {@link JdbcConnections#ofDriver}, unless its version hides it. */
+    /** Returns the socket of a driver's own connection, unless that is closed, or a wrapper or its version hides it. */
     public static Optional<Wire> of(Connection driver) {
-        Object current = current(driver);
-        return Stream.of(
-                        "queryExecutor.pgStream.connection",
-                        "client.socket",
-                        "client.currentClient.socket",
-                        "session.protocol.socketConnection.mysqlSocket")
-                .flatMap(path -> at(current, path).stream())
-                .filter(Socket.class::isInstance)
-                .findFirst()
-                .map(socket -> new JdbcWire((Socket) socket));
-    }
-
-    /** Returns the session id in the greeting of MySQL or MariaDB, or -1. It does not wait for a running statement. */
-    public static long greetedId(Connection driver) {
-        Object current = current(driver);
-        return Stream.of("getThreadId", "getId")
-                .flatMap(method -> DriverMembers.call(current.getClass(), current, method).stream())
-                .filter(Long.class::isInstance)
-                .map(Long.class::cast)
-                .findFirst()
-                .orElse(-1L);
-    }
-
-    /** Connector/J with several hosts keeps its real connection behind a proxy. */
-    private static Object current(Object driver) {
-        Optional<Object> inner = Proxy.isProxyClass(driver.getClass())
-                ? at(Proxy.getInvocationHandler(driver), "currentConnection")
-                : at(driver, "thisAsProxy.currentConnection");
-        return inner.filter(next -> next != driver).map(JdbcWire::current).orElse(driver);
+        return JdbcDrivers.socket(driver).map(JdbcWire::new);
     }
 
     @Override

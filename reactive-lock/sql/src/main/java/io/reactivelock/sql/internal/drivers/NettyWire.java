@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import reactor.netty.DisposableChannel;
 import reactor.util.Logger;
 import reactor.util.Loggers;
@@ -50,8 +51,8 @@ public final class NettyWire implements Wire {
     }
 
     /** Returns the channel of a connection of Reactor Netty, on which all known R2DBC drivers build. */
-    static Optional<Wire> ofReactor(Object connection) {
-        return connection instanceof DisposableChannel own ? Optional.of(of(own.channel())) : Optional.empty();
+    static @Nullable Wire ofReactor(@Nullable Object connection) {
+        return connection == null ? null : of(((DisposableChannel) connection).channel());
     }
 
     /** A blocked event loop counts as traffic, because a reply may be waiting for it. */

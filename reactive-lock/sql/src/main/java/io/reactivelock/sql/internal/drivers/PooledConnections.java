@@ -31,20 +31,15 @@ public final class PooledConnections {
                 : factory;
     }
 
-    /** Returns the socket of a connection, unless a wrapper or another version of its driver hides it. */
+    /** Returns the socket of a connection, or warns once if a wrapper or another version hides it. */
     public static Optional<Wire> wire(Connection connection) {
         Connection bare = bare(connection);
-        if (bare instanceof BridgedConnection bridged) {
-            return bridged.wire();
-        }
-        return DriverMembers.at(bare, "client.connection")
-                .or(() -> DriverMembers.at(bare, "client.client.connection"))
-                .flatMap(NettyWire::ofReactor);
+        return bare instanceof BridgedConnection bridged ? bridged.wire() : R2dbcDrivers.wire(bare);
     }
 
     /** Drops the requests that a silent connection has not delivered, or warns if its socket is hidden. (A14) */
     public static void reset(Connection connection) {
-        wire(connection).ifPresentOrElse(Wire::reset, () -> HiddenPart.SOCKET.warnOnce(bare(connection)));
+        wire(connection).ifPresent(Wire::reset);
     }
 
     /** Interrupts a statement on PostgreSQL. If a wrapper hides the driver, the statement ends by itself. */

@@ -29,7 +29,7 @@ public final class PostgresDrivers {
         }
         return HAS_R2DBC && bare instanceof PostgresqlConnection driver
                 ? driver.cancelRequest()
-                : Mono.fromRunnable(() -> HiddenPart.INTERRUPT.warnOnce(bare));
+                : Mono.fromRunnable(() -> DriverParts.INTERRUPT.warnOnce(bare));
     }
 
     /**
@@ -41,9 +41,9 @@ public final class PostgresDrivers {
         if (bare instanceof BridgedConnection bridged) {
             return bridged.greetedId();
         }
-        return DriverMembers.ofField(bare, "client", "getProcessId")
-                .flatMap(id -> id instanceof Optional<?> known ? known : Optional.empty())
-                .map(id -> ((Number) id).longValue())
+        return DriverParts.SESSION_ID
+                .reach(bare, () -> R2dbcPostgresInternals.greetedId(bare))
+                .map(Number::longValue)
                 .orElse(-1L);
     }
 

@@ -5,11 +5,9 @@ import javax.sql.DataSource;
 
 /** Recognises the pools and drivers whose connections all lead to one address. Any other source may be a router. */
 public final class PlainSources {
-    private static final List<String> PREFIXES = List.of(
-            "com.zaxxer.hikari.",
-            "org.apache.commons.dbcp2.",
-            "org.apache.tomcat.",
-            "io.agroal.",
+
+    /** The drivers' own sources, and the pools of which this library knows nothing else. */
+    private static final List<String> WITHOUT_KIND = List.of(
             "com.alibaba.druid.pool.DruidDataSource",
             "com.mchange.",
             "org.postgresql.",
@@ -21,7 +19,7 @@ public final class PlainSources {
 
     public static boolean includes(DataSource source) {
         for (Class<?> type = source.getClass(); type != null; type = type.getSuperclass()) {
-            if (PREFIXES.stream().anyMatch(type.getName()::startsWith)) {
+            if (KnownPools.own(type) || WITHOUT_KIND.stream().anyMatch(type.getName()::startsWith)) {
                 return true;
             }
         }

@@ -12,6 +12,8 @@ import io.reactivelock.ChangesJvm;
 import io.reactivelock.sql.internal.DedicatedConnection;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.lang.reflect.Proxy;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.BeforeEach;
@@ -20,7 +22,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
-/** Wrappers that do not implement {@code Wrapped}. The backends and guards test visible drivers, on real servers. */
+/** Wrappers that hide their driver. The backends and guards test visible drivers, on real servers. */
 @ChangesJvm("replaces the loggers")
 class HiddenPartTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -67,6 +69,45 @@ class HiddenPartTest {
     }
 
     @Test
+    void warnsOfAHiddenProcessIdAndOfHiddenReconnects() {
+        assertWarnsOnce(
+                "hides the id of its session",
+                () -> assertThat(PostgresDrivers.greetedId(connection())).isNegative());
+        assertWarnsOnce(
+                "hides whether it reconnects",
+                () -> assertThat(R2dbcDrivers.keepsSession(connection())).isFalse());
+    }
+
+    @Test
+    void warnsOfEachPartThatAJdbcWrapperHides() {
+        java.sql.Connection hiding = jdbc("MySQL Connector/J", "jdbc:mysql://host/shop");
+
+        assertWarnsOnce(
+                "hides its socket", () -> assertThat(JdbcWire.of(hiding)).isEmpty());
+        assertWarnsOnce(
+                "hides the id of its session",
+                () -> assertThat(JdbcDrivers.greetedId(hiding)).isNegative());
+        assertWarnsOnce(
+                "hides whether it reconnects",
+                () -> assertThat(JdbcDrivers.keepsSession(hiding)).isFalse());
+        assertWarnsOnce("hides its final close", () -> JdbcDrivers.reportAsBroken(hiding));
+    }
+
+    @Test
+    void theQuestionForAReplayWarnsOnlyOfAWrapperAroundMariaDbsJdbcDriver() throws SQLException {
+        String url = "jdbc:mariadb://host/shop";
+        assertThat(JdbcDrivers.replaysTransactions(jdbc("MySQL Connector/J", "jdbc:mysql://host/shop")))
+                .isFalse();
+        assertThat(JdbcDrivers.replaysTransactions(jdbc("MariaDB Connector/J", url + "?transactionReplay=true")))
+                .isTrue();
+        assertThat(log.getErrContent()).isEmpty();
+
+        assertThat(JdbcDrivers.replaysTransactions(jdbc("MariaDB Connector/J", url)))
+                .isFalse();
+        assertThat(log.getErrContent()).containsOnlyOnce("hides its option transactionReplay");
+    }
+
+    @Test
     void theRepairWarnsOnlyOfAWrapperAroundR2dbcMySql() {
         MySqlDrivers.repairQueue(connection());
         assertThat(log.getErrContent()).isEmpty();
@@ -94,6 +135,14 @@ class HiddenPartTest {
         return wrapper(Connection.class, wrapper(ConnectionMetadata.class, ""));
     }
 
+    private java.sql.Connection jdbc(String driver, String url) {
+        Object about = Proxy.newProxyInstance(
+                loader,
+                new Class<?>[] {DatabaseMetaData.class},
+                (self, method, values) -> method.getName().equals("getURL") ? url : driver);
+        return wrapper(java.sql.Connection.class, about);
+    }
+
     private ConnectionFactory factory(String product) {
         return wrapper(ConnectionFactory.class, (ConnectionFactoryMetadata) () -> product);
     }
@@ -102,6 +151,6 @@ class HiddenPartTest {
         return type.cast(Proxy.newProxyInstance(
                 loader,
                 new Class<?>[] {type},
-                (self, method, values) -> method.getName().equals("getMetadata") ? metadata : Mono.empty()));
+                (self, method, values) -> method.getName().equalsIgnoreCase("getMetadata") ? metadata : Mono.empty()));
     }
 }

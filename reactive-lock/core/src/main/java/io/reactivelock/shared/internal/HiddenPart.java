@@ -1,0 +1,54 @@
+package io.reactivelock.shared.internal;
+
+import java.lang.reflect.InvocationTargetException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import reactor.util.Loggers;
+
+/**
+ * A part of another library that a wrapper or another version can hide. No protection may end in silence, so each such
+ * part warns once. Thread-safe.
+ *
+ * @param part the part, as in "its socket"
+ * @param effect what is lost without it
+ * @param advice sentences that say what to do
+ */
+public record HiddenPart(String part, String effect, String advice) {
+    private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
+
+    /** The way to a part, over {@link ForeignMember}s. */
+    @FunctionalInterface
+    public interface Reach<T> {
+        @Nullable
+        T get() throws ReflectiveOperationException;
+    }
+
+    /**
+     * Returns the part, or warns once if a member on the way is missing or has another type. The result is also empty,
+     * but without a warning, if the library has no value or fails, as it does for a closed connection.
+     */
+    public <T> Optional<T> reach(Object owner, Reach<T> reach) {
+        try {
+            return Optional.ofNullable(reach.get());
+        } catch (InvocationTargetException ofLibrary) {
+            Loggers.getLogger(HiddenPart.class).debug("A library has failed the request for " + part, ofLibrary);
+        } catch (ReflectiveOperationException | ClassCastException | IllegalArgumentException otherVersion) {
+            warnOnce(owner);
+        }
+        return Optional.empty();
+    }
+
+    /** Warns once for each class of an object that hides this part. */
+    public void warnOnce(Object owner) {
+        logOnce(owner.getClass().getName() + " hides " + part + ", so " + effect + ". " + advice);
+    }
+
+    /** Logs a warning unless it has appeared before. The message must say what is lost, and what to do. */
+    public static void logOnce(String message) {
+        if (LOGGED.add(message)) {
+            Loggers.getLogger(HiddenPart.class).warn(message);
+        }
+    }
+}

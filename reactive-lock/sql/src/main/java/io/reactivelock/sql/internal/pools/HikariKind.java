@@ -1,0 +1,147 @@
+package io.reactivelock.sql.internal.pools;
+
+import static io.reactivelock.sql.internal.drivers.DriverParts.named;
+
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.pool.HikariPool;
+import io.reactivelock.shared.internal.ForeignType;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * HikariCP drops a connection on which a statement fails with the SQLSTATE of a closed connection. Unlike
+ * {@code evictConnection}, this also works behind a wrapper or a router.
+ */
+final class HikariKind implements PoolKind {
+    private static final String PACKAGE = "com.zaxxer.hikari.";
+    private static final ForeignType POOLS = named("com.zaxxer.hikari.HikariDataSource");
+
+    @Override
+    public List<String> packages() {
+        return List.of(PACKAGE);
+    }
+
+    @Override
+    public ForeignType pools() {
+        return POOLS;
+    }
+
+    @Override
+    public Optional<Connection> connect(Object pool) throws SQLException {
+        return Optional.of(Twin.of(pool).logIn());
+    }
+
+    @Override
+    public Optional<Eviction> evict(@Nullable Object pool, Connection handle, Connection own) {
+        if (pool == null && !handle.getClass().getName().startsWith(PACKAGE)) {
+            return Optional.empty();
+        }
+        return Optional.of(() -> {
+            Handles.failStatement(handle);
+            return handle.isClosed();
+        });
+    }
+
+    @Override
+    public Optional<PoolTwin> twin(DataSource source) throws SQLException {
+        for (Class<?> type : POOLS.visibleFrom(HikariKind.class)) {
+            if (source.isWrapperFor(type)) {
+                return Optional.of(Twin.of(source.unwrap(type)));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** A class of its own, so that the JVM loads it only with HikariCP. */
+    private record Twin(HikariDataSource pool) implements PoolTwin {
+
+        /** With this system property, Hikari calls {@code getPassword()} in place of {@code getCredentials()}. */
+        private static final String ASKS_FOR_PASSWORD = PACKAGE + "legacy.supportUserPassDataSourceOverride";
+
+        static Twin of(Object pool) {
+            return new Twin((HikariDataSource) pool);
+        }
+
+        @Override
+        public Connection connect() throws SQLException {
+            Connection connection = logIn();
+            try {
+                prepare(connection);
+                return connection;
+            } catch (SQLException | RuntimeException e) {
+                connection.close();
+                throw e;
+            }
+        }
+
+        /** Applies the settings that decide which tables a statement finds. */
+        private void prepare(Connection connection) throws SQLException {
+            connection.setAutoCommit(true);
+            if (pool.getCatalog() != null) {
+                connection.setCatalog(pool.getCatalog());
+            }
+            if (pool.getSchema() != null) {
+                connection.setSchema(pool.getSchema());
+            }
+            if (pool.getConnectionInitSql() != null) {
+                try (Statement statement = connection.createStatement()) {
+                    statement.execute(pool.getConnectionInitSql());
+                }
+            }
+        }
+
+        @Override
+        public Optional<String> url() {
+            return Optional.ofNullable(pool.getJdbcUrl());
+        }
+
+        /** A subclass or a wrapper can direct each borrower to another schema, such as that of a tenant. */
+        @Override
+        public Optional<DataSource> poolWithSameTables() {
+            return pool.getClass() == HikariDataSource.class ? Optional.of(pool) : Optional.empty();
+        }
+
+        Connection logIn() throws SQLException {
+            DataSource driver = driver();
+            if (hasCredentialsProvider()) {
+                var provided = pool.getCredentialsProvider().getCredentials();
+                return logIn(driver, provided.getUsername(), provided.getPassword());
+            }
+            if (!Boolean.getBoolean(ASKS_FOR_PASSWORD)) {
+                try {
+                    var own = pool.getCredentials();
+                    return logIn(driver, own.getUsername(), own.getPassword());
+                } catch (NoSuchMethodError beforeHikari6) {
+                    return logIn(driver, pool.getUsername(), pool.getPassword());
+                }
+            }
+            return logIn(driver, pool.getUsername(), pool.getPassword());
+        }
+
+        private static Connection logIn(DataSource driver, @Nullable String user, @Nullable String password)
+                throws SQLException {
+            return user == null ? driver.getConnection() : driver.getConnection(user, password);
+        }
+
+        /** Hikari creates the driver's {@code DataSource} at its first use. */
+        private DataSource driver() throws SQLException {
+            if (pool.getHikariPoolMXBean() == null) {
+                pool.getConnection().close();
+            }
+            return ((HikariPool) pool.getHikariPoolMXBean()).getUnwrappedDataSource();
+        }
+
+        private boolean hasCredentialsProvider() {
+            try {
+                return pool.getCredentialsProvider() != null;
+            } catch (NoSuchMethodError beforeHikari7) {
+                return false;
+            }
+        }
+    }
+}
