@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.internal.text.StatementText;
+import io.reactivelock.sql.internal.MySqlSessions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -24,9 +25,6 @@ final class EarlierTransaction {
     /** The statements that begin no transaction in auto-commit, and end none. */
     private static final Set<String> PLAIN =
             Set.of("select", "with", "values", "insert", "update", "delete", "replace", "show", "set", "use");
-
-    /** The number with which MySQL and MariaDB refuse to change a transaction that has begun. */
-    private static final int HAS_BEGUN = 1568;
 
     private final Connection real;
     private State state = State.NONE;
@@ -70,14 +68,14 @@ final class EarlierTransaction {
         return state == State.OPEN;
     }
 
-    /** MySQL has no variable for this question. Without a transaction, the rollback only undoes the first statement. */
     private boolean isOpenOnMySql() throws SQLException {
         try (Statement question = real.createStatement()) {
-            question.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
-            question.execute("ROLLBACK AND NO CHAIN NO RELEASE");
+            for (String text : MySqlSessions.REQUIRE_NO_TRANSACTION) {
+                question.execute(text);
+            }
             return false;
         } catch (SQLException e) {
-            if (e.getErrorCode() != HAS_BEGUN) {
+            if (e.getErrorCode() != MySqlSessions.HAS_BEGUN) {
                 throw e;
             }
             return true;

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -17,12 +18,29 @@ public final class MySqlSessions {
     /** Follows the statements for which {@link #toAutoCommit} has emitted true, on a connection of the application. */
     public static final String RESTORE = "SET autocommit = 0";
 
+    /**
+     * Asks whether a transaction is open, for which MySQL has no variable. The first statement then fails with
+     * {@link #HAS_BEGUN}. Otherwise the second one undoes it.
+     */
+    public static final List<String> REQUIRE_NO_TRANSACTION =
+            List.of("SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "ROLLBACK AND NO CHAIN NO RELEASE");
+
+    /** The number with which MySQL and MariaDB refuse to change a transaction that has begun. */
+    public static final int HAS_BEGUN = 1568;
+
+    /**
+     * Stands in for a text that turns auto-commit on, in a transaction that has begun in that mode. On a bare session
+     * that text changes nothing. The guard has turned the mode off, so the text would commit without a check.
+     */
+    public static final String NO_EFFECT = "DO 0";
+
     private static final String ASK = "SELECT CONCAT_WS(' ', @@session.autocommit + 0,"
             + " @@log_bin AND @@session.binlog_format = 'STATEMENT', " + MySqlAddress.SQL + ")";
 
-    /** The first statement fails in an open transaction, which the last would commit. The second undoes the first. */
-    private static final List<String> TO_AUTO_COMMIT = List.of(
-            "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "ROLLBACK AND NO CHAIN NO RELEASE", "SET autocommit = 1");
+    /** The last statement would commit an open transaction. */
+    private static final List<String> TO_AUTO_COMMIT = Stream.concat(
+                    REQUIRE_NO_TRANSACTION.stream(), Stream.of("SET autocommit = 1"))
+            .toList();
 
     private static final Map<Object, Settings> KNOWN = Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -56,7 +74,7 @@ public final class MySqlSessions {
     }
 
     /**
-     * Turns auto-commit on, and emits whether it was off. Fails with error 1568 if a transaction is open.
+     * Turns auto-commit on, and emits whether it was off. Fails with {@link #HAS_BEGUN} if a transaction is open.
      *
      * @param isReportedOff whether the driver sees no auto-commit, or an open transaction
      */

@@ -35,7 +35,7 @@ import reactor.util.Loggers;
  * the evidence about a silent call                 the detector
  * -----------------------------------------------  ---------------------------------------------------------
  * none, after 5 s                                  turns TCP keep-alive on, until the silence ends
- * the peer has not answered a probe or a repeat    tests the idle connections, which may be dead too (G14)
+ * the peer has not answered one of its packets     tests the idle connections, which may be dead too (G14)
  * the peer answers no keep-alive for 30 s          does nothing, because the operating system fails the call
  * the peer acknowledges none of seven repeats      resets the socket
  * the call moves, or its session works             starts the limit again

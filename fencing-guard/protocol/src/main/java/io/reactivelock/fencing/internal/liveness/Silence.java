@@ -145,7 +145,7 @@ final class Silence {
     /**
      * Notes a reading of the socket. Two readings must agree, because the answer to the last repeat can be on its way.
      *
-     * @param packets the repeats or probes in a row that the peer has not answered
+     * @param packets the repeats or keep-alives in a row that the peer has not answered
      */
     synchronized boolean isProvenDead(int packets) {
         boolean isDead = Math.min(unanswered, packets) >= REPEATS && length >= REPEATS_TAKE;

@@ -99,6 +99,10 @@ public record UserStatement(
         return (isSwitch && kinds.size() == 1) ? has(StatementKind.AUTO_COMMIT_ON) : null;
     }
 
+    public boolean turnsAutoCommitOn() {
+        return Boolean.TRUE.equals(autoCommit());
+    }
+
     /** Tells whether a transaction can end or begin with these statements. */
     public boolean mayChangeTransaction() {
         return boundary != null || weight == StatementKind.PROCEDURE;

@@ -19,6 +19,7 @@ import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Begun;
 import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Health;
 import io.reactivelock.fencing.r2dbc.internal.ConnectionState.Step;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcHandle.Origin;
+import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.Map;
@@ -187,10 +188,10 @@ final class LeasedConnection {
 
     /** The guard has turned auto-commit off for the transaction, so a text that turns it on would commit unchecked. */
     private UserRequest harmless(UserRequest request) {
-        if (!Boolean.TRUE.equals(request.statement().autoCommit()) || !changesNothing(true)) {
+        if (!request.statement().turnsAutoCommitOn() || !changesNothing(true)) {
             return request;
         }
-        Statement nothing = create("DO 0");
+        Statement nothing = create(MySqlSessions.NO_EFFECT);
         return new UserRequest(nothing, nothing.execute(), UserStatement.NONE);
     }
 
@@ -268,7 +269,7 @@ final class LeasedConnection {
                 state,
                 notes,
                 Mono.defer(this::failIfLost),
-                staysOpen -> follow(transaction, staysOpen));
+                staysOpen -> adoptOrForget(transaction, staysOpen));
     }
 
     private Mono<Void> failIfLost() {
@@ -280,7 +281,7 @@ final class LeasedConnection {
     }
 
     /** Adopts a transaction that a text has begun, or forgets one that a text has ended. */
-    private Mono<Void> follow(ApplicationTransaction<Connection> transaction, boolean staysOpen) {
+    private Mono<Void> adoptOrForget(ApplicationTransaction<Connection> transaction, boolean staysOpen) {
         if (transaction == current) {
             return staysOpen ? Mono.empty() : openNext();
         }
@@ -323,8 +324,8 @@ final class LeasedConnection {
     /** A commit that must wait for earlier requests does not begin if a lease is lost during that wait. */
     Mono<Void> commit() {
         return unlessClosed(Mono.defer(() -> {
-            boolean waits = (!turns.isFree() || !gate().isIdle()) && !chain.hasEnded();
-            return turns.run(() -> waits ? commitUnlessLost() : commitNow());
+            boolean isQueued = (!turns.isFree() || !gate().isIdle()) && !chain.hasEnded();
+            return turns.run(() -> isQueued ? commitUnlessLost() : commitNow());
         }));
     }
 
