@@ -5,12 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardObserver.RequestOutcome;
 import io.reactivelock.idempotency.IdempotencyOptions;
+import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.Texts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,17 +132,23 @@ public final class Problem extends RuntimeException {
                 return unavailable(error);
             }
         }
-        String message = String.valueOf(error.getMessage());
-        if (message.contains("an earlier statement of the transaction failed")) {
+        if (has(error, FailureReason.TRANSACTION_ABORTED)) {
             return rolledBack("The handler ignored a failed statement, which aborts a transaction.", error);
         }
-        if (message.contains("ended the transaction")) {
+        if (has(error, FailureReason.TRANSACTION_ENDED_BY_WORK)) {
             String reason = "The handler ignored a deadlock, or sent a statement that ends a transaction.";
             return new Problem(Type.MISUSE, reason, error);
         }
-        return message.contains("too long for its column")
+        return has(error, FailureReason.RESULT_TOO_LONG)
                 ? new Problem(Type.RESPONSE_TOO_LARGE, "The response does not fit its column.", error)
                 : new Problem(Type.KEY_NOT_STORED, "The Idempotency-Key could not be stored.", error);
+    }
+
+    /** A framework may have wrapped the guard's exception. The limit ends a cycle of causes. */
+    private static boolean has(Throwable error, FailureReason reason) {
+        return Stream.iterate(error, Objects::nonNull, Throwable::getCause)
+                .limit(16)
+                .anyMatch(reason::isOf);
     }
 
     boolean isRolledBack() {

@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.Texts;
 import java.util.Objects;
 import java.util.Set;
@@ -237,11 +238,11 @@ public final class FenceErrors {
      * @return the guard's exception
      */
     public static FencingGuardException transactionEnded(String what) {
-        return new FencingGuardException(
+        return FailureReason.TRANSACTION_ENDED_BY_WORK.attachTo(new FencingGuardException(
                 Kind.PERMANENT,
                 what + ": the work ended the transaction itself, so its later writes were not guarded"
                         + "; leave COMMIT and ROLLBACK to the guard",
-                null);
+                null));
     }
 
     /**
@@ -314,20 +315,24 @@ public final class FenceErrors {
                         "not the primary, or read-only: " + message + "; use a writable transaction on the primary",
                         cause);
             case "25P02" ->
-                failed(
+                FailureReason.TRANSACTION_ABORTED.attachTo(failed(
                         what,
                         Kind.PERMANENT,
                         "an earlier statement of the transaction failed"
                                 + "; let its error end the work, or roll back to a savepoint",
-                        cause);
+                        cause));
             // undefined table, undefined function
-            case "42P01", "42883" ->
-                message.contains(OBJECTS)
-                        ? failed(what, Kind.PERMANENT, "run createSchema() or its SQL script: " + message, cause)
-                        : null;
+            case "42P01", "42883" -> message.contains(OBJECTS) ? missing(what, state, message, cause) : null;
             // too many connections, out of memory, disk full
             default -> state.startsWith("53") ? failed(what, Kind.TRANSIENT, message, cause) : null;
         };
+    }
+
+    /** PostgreSQL names a missing object only in its message. The names of all further tables have a suffix. */
+    private static FencingGuardException missing(String what, String state, String message, Throwable cause) {
+        boolean lacksFences = state.equals("42P01") && !message.contains(OBJECTS + "_");
+        return (lacksFences ? FailureReason.SCHEMA_ABSENT : FailureReason.SCHEMA_INCOMPLETE)
+                .attachTo(failed(what, Kind.PERMANENT, "run createSchema() or its SQL script: " + message, cause));
     }
 
     private static FencingGuardException failed(String what, Kind kind, String message, @Nullable Throwable cause) {

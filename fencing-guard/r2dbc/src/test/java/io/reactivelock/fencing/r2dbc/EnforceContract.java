@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.testservers.MySqlDatabase;
 import java.util.List;
 import java.util.Map;
@@ -617,7 +618,10 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
             GuardSubject next =
                     enforcedByAnotherUser(database.another(), "REVOKE ALL, GRANT OPTION FROM %s", "('a', 0)");
 
-            assertFails(next.verifySchema(), Kind.PERMANENT, "call enforce again");
+            Throwable error = failure(next.verifySchema());
+
+            assertKind(error, Kind.PERMANENT, "call enforce again");
+            assertThat(error).matches(FailureReason.ENFORCED_TRIGGERS_BROKEN::isOf);
         }
 
         @Test

@@ -6,6 +6,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -33,7 +34,7 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
 
     @Test
     void passesOnceTheSchemaIsCreated() {
-        assertReportsMissing("fencing_guard");
+        assertReports(FailureReason.SCHEMA_ABSENT, "fencing_guard");
 
         await(verifying.createSchema());
 
@@ -56,8 +57,20 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
         }
     }
 
-    void assertReportsMissing(String object) {
-        assertFails(verifying.verifySchema(), Kind.PERMANENT, "run createSchema()", object);
+    @Test
+    void tellsAnIncompleteSchemaFromAnAbsentOne() {
+        await(verifying.createSchema());
+
+        own.execute("DROP TABLE fencing_guard_operation");
+
+        assertReports(FailureReason.SCHEMA_INCOMPLETE, "fencing_guard_operation");
+    }
+
+    /** Spring fences no method for an absent schema, so each failure must have its own reason and no other. */
+    void assertReports(FailureReason reason, String object) {
+        Throwable error = failure(verifying.verifySchema());
+        assertKind(error, Kind.PERMANENT, "run createSchema()", object);
+        assertThat(FailureReason.values()).filteredOn(one -> one.isOf(error)).containsExactly(reason);
     }
 
     /** Adds the tests of PostgreSQL. */
@@ -74,15 +87,15 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
 
         @Test
         void namesATableOrFunctionThatIsMissing() {
-            assertReportsMissing("relation \"fencing_guard\"");
+            assertReports(FailureReason.SCHEMA_ABSENT, "relation \"fencing_guard\"");
             await(verifying.createSchema().then(verifying.verifySchema()));
 
             own.execute("DROP FUNCTION fencing_guard_remember(text, text, text)");
-            assertReportsMissing("function \"fencing_guard_remember(");
+            assertReports(FailureReason.SCHEMA_INCOMPLETE, "function \"fencing_guard_remember(");
             own.execute("DROP PROCEDURE fencing_guard3_enter");
-            assertReportsMissing("function \"fencing_guard3_enter(");
+            assertReports(FailureReason.SCHEMA_INCOMPLETE, "function \"fencing_guard3_enter(");
             own.execute("DROP TABLE fencing_guard_operation");
-            assertReportsMissing("relation \"fencing_guard_operation\"");
+            assertReports(FailureReason.SCHEMA_INCOMPLETE, "relation \"fencing_guard_operation\"");
 
             await(verifying.createSchema().then(verifying.verifySchema()));
         }
@@ -95,7 +108,7 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
 
             own.execute("ALTER TABLE fencing_guard DISABLE TRIGGER " + trigger);
 
-            assertReportsMissing("disabled or missing: " + trigger);
+            assertReports(FailureReason.FENCE_TRIGGERS_OFF, "disabled or missing: " + trigger);
             await(verifying.createSchema().then(verifying.verifySchema()));
         }
 

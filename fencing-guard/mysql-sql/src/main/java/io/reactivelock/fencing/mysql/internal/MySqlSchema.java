@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.shared.internal.FailureReason;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -78,11 +79,13 @@ public final class MySqlSchema {
     public void verify(String what, Collection<String> existing) {
         List<String> missing = required(existing);
         if (!missing.isEmpty()) {
-            throw new FencingGuardException(
+            FailureReason reason =
+                    existing.contains("fencing_guard") ? FailureReason.SCHEMA_INCOMPLETE : FailureReason.SCHEMA_ABSENT;
+            throw reason.attachTo(new FencingGuardException(
                     Kind.PERMANENT,
                     what + ": run createSchema() or its SQL script: " + missing.get(0)
                             + " is missing, is not granted to this user, or does not use InnoDB",
-                    null);
+                    null));
         }
     }
 

@@ -7,6 +7,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.shared.internal.FailureReason;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -49,13 +50,17 @@ final class MySqlDefiners {
                                 link.send(LIMIT_TABLE_WAITS)
                                         .then(probe(link, new MySqlTable("", trigger.table()), trigger)))
                         .filter(State.BROKEN::equals)
-                        .flatMap(broken -> Mono.error(new FencingGuardException(
+                        .flatMap(state -> Mono.error(broken(what, trigger))))
+                .then();
+    }
+
+    private static FencingGuardException broken(String what, Trigger trigger) {
+        return FailureReason.ENFORCED_TRIGGERS_BROKEN.attachTo(new FencingGuardException(
                                 Kind.PERMANENT,
                                 what + ": the triggers of table " + excerpt(trigger.table()) + " fail every write,"
                                         + " because the user who enforced it is dropped or has lost a right;"
                                         + " call enforce again",
-                                null))))
-                .then();
+                null));
     }
 
     /** Emits the state of a table's triggers; those of this user count as working. The caller restores the settings. */

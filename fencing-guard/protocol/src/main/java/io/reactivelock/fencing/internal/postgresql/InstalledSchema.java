@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Link;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.shared.internal.FailureReason;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -156,12 +157,12 @@ final class InstalledSchema {
                 .map(Reply::texts)
                 .flatMap(idle -> idle.isEmpty()
                         ? Mono.empty()
-                        : Mono.error(new FencingGuardException(
+                        : Mono.error(FailureReason.FENCE_TRIGGERS_OFF.attachTo(new FencingGuardException(
                                 Kind.PERMANENT,
                                 what
                                         + ": run createSchema() or its SQL script for PostgreSQL: these triggers are disabled or"
                                         + " missing: " + String.join(", ", idle),
-                                null)));
+                                null))));
     }
 
     /** Warns about each gap that only some programs would meet, such as a missing right. */

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.session;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.shared.internal.FailureReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -159,7 +160,7 @@ public final class Gate {
     }
 
     private FencingGuardException misused(String reason) {
-        FencingGuardException error = new FencingGuardException(Kind.PERMANENT, what + ": " + reason, null);
+        FencingGuardException error = FailureReason.TRANSACTION_ENDED_BY_WORK.attachTo(new FencingGuardException(Kind.PERMANENT, what + ": " + reason, null));
         misuse = error;
         return error;
     }

@@ -208,6 +208,18 @@ class GuardUseTest {
     }
 
     @Test
+    @DisplayName("does not take a schema that lacks one routine for an absent one, whatever the routine's name")
+    void usesTheGuardIfOnlyARoutineIsMissing() {
+        start(Object.class, "reactive-lock.initialize-schema=always").close();
+        execute("DROP PROCEDURE " + schema + ".fencing_guard3_enter");
+
+        try (ConfigurableApplicationContext application = start(Object.class)) {
+            sells(application);
+            assertThat(fences(application)).isOne();
+        }
+    }
+
+    @Test
     @DisplayName("is fenced if it initializes the schemas")
     void fencesAfterCreatingTheSchema() {
         try (ConfigurableApplicationContext application =

@@ -3,8 +3,8 @@ package io.reactivelock.spring.internal.databases;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
-import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.spi.LockBackend;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -76,12 +76,12 @@ public enum SqlSchema {
         return artifact.formatted(database.id()) + (this == GUARD && database == SqlDatabase.MYSQL ? "-sql" : "");
     }
 
-    /** Adds the prefix by which {@link #analyze} recognises a failed creation of the lock schema. */
+    /** Names the call in its error, and lets {@link #analyze} recognise a failed creation of the lock schema. */
     public static Mono<Void> creatingForLocks(Mono<Void> createSchema) {
         return createSchema.onErrorMap(
                 LockBackendException.class,
-                failure -> new LockBackendException(
-                        "", failure.kind(), "createSchema: " + failure.getMessage(), failure.getCause()));
+                failure -> FailureReason.SCHEMA_NOT_CREATED.attachTo(new LockBackendException(
+                        "", failure.kind(), "createSchema: " + failure.getMessage(), failure.getCause())));
     }
 
     /** Fails if any part of the lock schema is missing. */
@@ -101,9 +101,9 @@ public enum SqlSchema {
     public static Mono<Boolean> existsForGuard(R2dbcFencingGuard guard) {
         return guard.verifySchema()
                 .thenReturn(true)
-                .onErrorResume(GUARD::isMissing, failure -> Mono.just(!isGuardAbsent(failure)))
-                // broken triggers in MySQL, which only a guard can repair
-                .onErrorReturn(failure -> String.valueOf(failure.getMessage()).endsWith("call enforce again"), true);
+                .onErrorReturn(FailureReason.SCHEMA_ABSENT::isOf, false)
+                .onErrorReturn(GUARD::isMissing, true)
+                .onErrorReturn(FailureReason.ENFORCED_TRIGGERS_BROKEN::isOf, true); // only a guard can repair them
     }
 
     /** Only logs the error of a check, because the database may recover a moment later. */
@@ -112,21 +112,14 @@ public enum SqlSchema {
                 () -> LOG.warn("Could not verify the schema of " + owner + ": " + failure.getMessage()));
     }
 
-    /** Returns whether a part of the schema is missing. The guard's message then mentions createSchema(). */
+    /** Returns whether a part of the schema is missing, which its script would create. */
     public boolean isMissing(Throwable failure) {
-        String code = code(failure);
-        if (this == LOCKS) {
-            return failure instanceof LockBackendException
-                    && (UNDEFINED.contains(code) || UNDEFINED_COLUMN.contains(code));
+        if (this == GUARD) {
+            return Stream.of(FailureReason.SCHEMA_ABSENT, FailureReason.SCHEMA_INCOMPLETE, FailureReason.FENCE_TRIGGERS_OFF)
+                    .anyMatch(reason -> reason.isOf(failure));
         }
-        return failure instanceof FencingGuardException
-                && (UNDEFINED.contains(code) || failure.getCause() == null)
-                && String.valueOf(failure.getMessage()).contains("createSchema()");
-    }
-
-    /** Returns whether the guard's main table is missing. All other object names start with {@code fencing_guard_}. */
-    private static boolean isGuardAbsent(Throwable failure) {
-        return GUARD.isMissing(failure) && !String.valueOf(failure.getMessage()).contains("fencing_guard_");
+        String code = code(failure);
+        return failure instanceof LockBackendException && (UNDEFINED.contains(code) || UNDEFINED_COLUMN.contains(code));
     }
 
     /** Explains a schema that is missing or could not be created. Returns null for any other error. */
@@ -150,7 +143,7 @@ public enum SqlSchema {
                     "Set " + property.formatted(isOfJdbc ? "jdbc" : database.id()) + "=never, and " + byTheOwner + ".",
                     failure);
         }
-        return String.valueOf(failure.getMessage()).contains("createSchema")
+        return FailureReason.SCHEMA_NOT_CREATED.isOf(failure)
                 ? new FailureAnalysis(
                         "The schema of " + owner + " could not be created: " + failure.getMessage() + ".",
                         isRejectedByFilter(failure)
@@ -177,11 +170,11 @@ public enum SqlSchema {
         return isOfMySql(failure) ? Integer.toString(reply.getErrorCode()) : Objects.toString(reply.getSQLState(), "");
     }
 
-    /** PostgreSQL has no error numbers. A guard that finds a gap without an error of the server names PostgreSQL. */
+    /** PostgreSQL has no error numbers. Without an error of the server, its guard finds only idle triggers. */
     private static boolean isOfMySql(Throwable failure) {
         SQLException reply = reply(failure);
         return failure.getCause() == null
-                ? !String.valueOf(failure.getMessage()).contains("script for PostgreSQL")
+                ? !FailureReason.FENCE_TRIGGERS_OFF.isOf(failure)
                 : reply != null && reply.getErrorCode() > 0;
     }
 
