@@ -1,27 +1,33 @@
 package io.reactivelock.fencing.jdbc;
 
-import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.BorrowLimit;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
-import java.util.List;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 
 /** A pool whose connections are fenced. */
-record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements DataSource {
+record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements DataSource, BorrowLimit {
     @Override
     public Connection getConnection() throws SQLException {
-        Database database = guard.lazyDatabase().known();
-        List<BoundLease> leases = ThreadLeases.fencedBy(pool);
-        return guard.fenced(database == null || leases.isEmpty() ? pool.getConnection() : PoolWait.borrow(database));
+        return lend(pool::getConnection);
     }
 
     @Override
     public Connection getConnection(String username, String password) throws SQLException {
-        return guard.fenced(pool.getConnection(username, password));
+        return lend(() -> pool.getConnection(username, password));
+    }
+
+    private Connection lend(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
+        return guard.fenced(ThreadLeases.fencedBy(pool).isEmpty() ? borrow.run() : limit(borrow));
+    }
+
+    @Override
+    public Connection limit(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
+        return PoolWait.borrow(guard.lazyDatabase().knownOrAssumed(), borrow);
     }
 
     @Override

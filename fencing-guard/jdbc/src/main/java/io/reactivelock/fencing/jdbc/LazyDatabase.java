@@ -7,6 +7,7 @@ import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -40,6 +41,11 @@ final class LazyDatabase {
     @Nullable
     Database known() {
         return found.get();
+    }
+
+    /** Returns the database for a step that sends nothing, and so need not wait until a connection shows the product. */
+    Database knownOrAssumed() {
+        return Objects.requireNonNullElse(found.get(), postgres);
     }
 
     Database of(Connection connection) throws SQLException {

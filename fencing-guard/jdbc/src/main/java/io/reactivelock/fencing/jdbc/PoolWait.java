@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
+import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.internal.session.PendingCalls;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -19,12 +20,13 @@ final class PoolWait {
 
     private PoolWait() {}
 
-    static Connection borrow(Database database) throws SQLException {
+    static Connection borrow(Database database, ThreadLeases.Call<Connection, SQLException> borrow)
+            throws SQLException {
         PoolWait own = new PoolWait();
         PendingCalls pendingCalls = database.detector().forConnection(own::interrupt);
         pendingCalls.begin(PendingCalls.FOR_SERVER);
         try {
-            return database.pool().source().getConnection();
+            return borrow.run();
         } catch (SQLException e) {
             throw pendingCalls.isGivenUp()
                     ? new SQLTransientConnectionException("no connection within the silenceLimit", "08001", e)

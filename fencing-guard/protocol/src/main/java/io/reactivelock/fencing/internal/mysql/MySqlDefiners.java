@@ -56,10 +56,10 @@ final class MySqlDefiners {
 
     private static FencingGuardException broken(String what, Trigger trigger) {
         return FailureReason.ENFORCED_TRIGGERS_BROKEN.attachTo(new FencingGuardException(
-                                Kind.PERMANENT,
-                                what + ": the triggers of table " + excerpt(trigger.table()) + " fail every write,"
-                                        + " because the user who enforced it is dropped or has lost a right;"
-                                        + " call enforce again",
+                Kind.PERMANENT,
+                what + ": the triggers of table " + excerpt(trigger.table()) + " fail every write,"
+                        + " because the user who enforced it is dropped or has lost a right;"
+                        + " call enforce again",
                 null));
     }
 

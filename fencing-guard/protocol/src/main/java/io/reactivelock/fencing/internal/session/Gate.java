@@ -160,7 +160,8 @@ public final class Gate {
     }
 
     private FencingGuardException misused(String reason) {
-        FencingGuardException error = FailureReason.TRANSACTION_ENDED_BY_WORK.attachTo(new FencingGuardException(Kind.PERMANENT, what + ": " + reason, null));
+        FencingGuardException error = FailureReason.TRANSACTION_ENDED_BY_WORK.attachTo(
+                new FencingGuardException(Kind.PERMANENT, what + ": " + reason, null));
         misuse = error;
         return error;
     }

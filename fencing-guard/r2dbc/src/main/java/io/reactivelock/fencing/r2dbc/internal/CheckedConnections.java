@@ -100,8 +100,12 @@ public final class CheckedConnections {
 
     /** Limits the wait for a connection that {@link #follow} is to get, and keeps the factories below from checking it. */
     public Mono<Connection> borrow(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
-        return Mono.deferContextual(context -> chain(tokens, context).limit(Mono.<Connection>from(request)))
-                .contextWrite(Lender::exempt);
+        return limit(request, tokens).contextWrite(Lender::exempt);
+    }
+
+    /** Fails a holder's request for a connection at the silence limit. */
+    public Mono<Connection> limit(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
+        return Mono.deferContextual(context -> chain(tokens, context).limit(Mono.<Connection>from(request)));
     }
 
     /**

@@ -69,6 +69,7 @@ class PropertyMetadataTest {
         real.put("fencing.lock-timeout", guard.lockTimeout());
         real.put("fencing.reply-timeout", guard.replyTimeout());
         real.put("fencing.idle-in-transaction-timeout", guard.idleInTransactionTimeout());
+        real.put("fencing.silence-limit", guard.silenceLimit());
         real.put("fencing.grants", guard.grants());
 
         real.forEach(

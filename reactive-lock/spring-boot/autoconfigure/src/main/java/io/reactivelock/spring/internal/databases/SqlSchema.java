@@ -115,7 +115,10 @@ public enum SqlSchema {
     /** Returns whether a part of the schema is missing, which its script would create. */
     public boolean isMissing(Throwable failure) {
         if (this == GUARD) {
-            return Stream.of(FailureReason.SCHEMA_ABSENT, FailureReason.SCHEMA_INCOMPLETE, FailureReason.FENCE_TRIGGERS_OFF)
+            return Stream.of(
+                            FailureReason.SCHEMA_ABSENT,
+                            FailureReason.SCHEMA_INCOMPLETE,
+                            FailureReason.FENCE_TRIGGERS_OFF)
                     .anyMatch(reason -> reason.isOf(failure));
         }
         String code = code(failure);

@@ -3,6 +3,7 @@ package io.reactivelock.spring.internal.pools;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.List;
@@ -124,7 +125,7 @@ public final class FencedPools implements PoolReport {
             Function<String, Mono<String>> shownToken) {
         return Flux.fromIterable(fences)
                 .filter(fence -> fence != replica && fence.getClass() == replica.getClass())
-                .concatMap(fence -> (isNameless(fence) ? fence.ask() : Mono.<Void>empty()).thenReturn(fence))
+                .concatMap(fence -> (isNameless(fence) ? askName(fence) : Mono.<Void>empty()).thenReturn(fence))
                 .filter(fence -> isPrimary(fence, found))
                 .collectList()
                 .flatMap(primaries -> primaries.isEmpty()
@@ -137,6 +138,11 @@ public final class FencedPools implements PoolReport {
                                         one.getValue(),
                                         shownToken.apply(one.getKey())))
                                 .then());
+    }
+
+    private Mono<Void> askName(PoolFence primary) {
+        String what = "question to the pool '" + primary.name() + "'";
+        return primary.ask().timeout(options.replyTimeout(), Mono.error(() -> FenceErrors.noConnection(what, options)));
     }
 
     private static boolean isNameless(PoolFence fence) {

@@ -2,6 +2,7 @@ package io.reactivelock.spring.internal.pools;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.BorrowLimit;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.blocking.internal.WrappedBorrow;
@@ -81,14 +82,15 @@ final class JdbcPoolFence extends PoolFence {
         }
         List<BoundLease> leases = ThreadLeases.fencedBy(source);
         if (isOneDatabase()) {
-            if (!leases.isEmpty()) {
-                await(pools.setUp(this));
+            if (leases.isEmpty()) {
+                return judged(borrow(login), leases);
             }
-            return judged(borrow(login), leases);
+            await(pools.setUp(this));
+            return judged(borrowForHolder(login), leases);
         }
         Connection connection;
         try (WrappedBorrow borrow = WrappedBorrow.begin(source)) {
-            connection = leases.isEmpty() ? borrow(login) : spring.asWriter(() -> borrow(login));
+            connection = leases.isEmpty() ? borrow(login) : spring.asWriter(() -> borrowForHolder(login));
             if (borrow.isServed() || (isWrapper() && spring.isDeferred(connection))) {
                 noteWrapper();
                 return connection;
@@ -99,6 +101,11 @@ final class JdbcPoolFence extends PoolFence {
             return lend(login);
         }
         return judged(connection, leases);
+    }
+
+    /** Some pools wait without a limit, and the lock would stay taken meanwhile. (G13) */
+    private Connection borrowForHolder(@Nullable Object[] login) throws SQLException {
+        return guard().dataSource().unwrap(BorrowLimit.class).limit(() -> borrow(login));
     }
 
     private Connection borrow(@Nullable Object[] login) throws SQLException {

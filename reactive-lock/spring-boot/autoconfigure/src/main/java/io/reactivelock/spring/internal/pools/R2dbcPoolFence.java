@@ -75,7 +75,8 @@ final class R2dbcPoolFence extends PoolFence {
 
     private Mono<Connection> routed(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
         AtomicBoolean isServed = new AtomicBoolean();
-        return asWriter(request)
+        // A target has no fence before its first connection, so the router limits the wait too.
+        return checked.limit(asWriter(request), tokens)
                 .contextWrite(context -> context.put(R2dbcPoolFence.class, isServed))
                 .flatMap(connection -> {
                     if (isServed.get()) {
