@@ -8,6 +8,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.TextCache;
 import java.time.Duration;
 import java.util.List;
@@ -87,8 +88,10 @@ public final class SqlGuard<C> {
     }
 
     public Mono<Void> createSchema() {
-        return observed(
-                fences.createSchema().then(runner.locate("createSchema")).then());
+        return observed(fences.createSchema()
+                .then(runner.locate("createSchema"))
+                .then()
+                .onErrorMap(FencingGuardException.class, FailureReason.SCHEMA_NOT_CREATED::attachTo));
     }
 
     public Mono<Void> verifySchema() {
