@@ -43,7 +43,7 @@ final class LazyDatabase {
         return found.get();
     }
 
-    /** Returns the database for a step that sends nothing, and so need not wait until a connection shows the product. */
+    /** Returns the database for a step that sends nothing, and so does not depend on the product. */
     Database knownOrAssumed() {
         return Objects.requireNonNullElse(found.get(), postgres);
     }

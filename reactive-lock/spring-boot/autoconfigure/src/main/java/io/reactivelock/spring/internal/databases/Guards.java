@@ -25,6 +25,8 @@ public record Guards(ConnectionFactory pool, @Nullable ClassLoader loader) {
     }
 
     /**
+     * Creates a guard on the pool.
+     *
      * @throws StartupException if the database has no guard
      */
     public R2dbcFencingGuard create(FencingGuardOptions options) {

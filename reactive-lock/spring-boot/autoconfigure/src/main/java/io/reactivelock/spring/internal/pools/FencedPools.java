@@ -115,7 +115,7 @@ public final class FencedPools implements PoolReport {
      * Waits until a replica shows a holder's tokens. It then has every write of the earlier holders, because they precede
      * the advance. No statement is sent to another pool instead, because only a guess could name the right one. (E24)
      *
-     * @param shownToken sends {@link GuardAccess#tokenQuery} for a lock on the connection that the holder is going to get,
+     * @param shownToken sends {@link GuardAccess#tokenQuery} for a lock on the connection that the holder will get,
      *     because the next connection of the same pool can lead to another replica
      */
     Mono<Void> caughtUp(
