@@ -46,6 +46,14 @@ public interface Entries {
     /** Notes that the application has turned auto-commit off during the transaction, where the session has such a mode. */
     default void stayManual() {}
 
+    /** Notes that the application has begun the transaction in auto-commit, before the guard saw the connection. */
+    default void adoptFromAutoCommit() {}
+
+    /** Tells whether the server has ended the transaction, so that the bare session would be in auto-commit again. */
+    default boolean isUndone() {
+        return false;
+    }
+
     /**
      * Prepares a statement for a session in auto-commit, and advances the fences that are due. {@link #after} follows.
      *
