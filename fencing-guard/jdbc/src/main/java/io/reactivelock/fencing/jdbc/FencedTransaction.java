@@ -275,6 +275,11 @@ final class FencedTransaction {
         return error;
     }
 
+    void rollBackAtClose() throws SQLException {
+        protocol.warnOfOpenWrites();
+        rollBack();
+    }
+
     void rollBack() throws SQLException {
         try {
             await(protocol.rollBack(ofDriver(real::rollback)));

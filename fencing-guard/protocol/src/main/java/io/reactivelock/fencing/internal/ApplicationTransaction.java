@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
@@ -65,6 +66,7 @@ public final class ApplicationTransaction<C> {
     private @Nullable Mono<StaleTokenException> successor;
     private volatile Gate gate;
     private volatile long lastUse = now();
+    private volatile boolean mayHaveWritten;
 
     /** The Context of the guard's steps. The first step builds it for all, because each change copies a Context. */
     private volatile @Nullable Context ownContext;
@@ -207,6 +209,32 @@ public final class ApplicationTransaction<C> {
         entries.stayManual();
     }
 
+    /** Notes that the application has begun this transaction in auto-commit, before the guard saw the connection. */
+    public void adoptFromAutoCommit() {
+        entries.adoptFromAutoCommit();
+    }
+
+    /** Tells whether the server has ended this transaction, so that the bare session would be in auto-commit again. */
+    public boolean isUndone() {
+        return entries.isUndone();
+    }
+
+    /** Precedes the rollback at a close. The application has already got the error of a doomed transaction. */
+    public void warnOfOpenWrites() {
+        if (mayHaveWritten && gate.failure() == null && !isUnusable()) {
+            warnOfRollbackAtClose(what);
+        }
+    }
+
+    /** Some pools commit at the close, and a program that relies on that must not lose its writes in silence. */
+    public static void warnOfRollbackAtClose(String what) {
+        Loggers.getLogger(ApplicationTransaction.class)
+                .warn(
+                        "{}: the connection was closed with an open transaction, which the guard rolls back even if"
+                                + " the pool would commit it; commit or roll back before the close",
+                        what);
+    }
+
     private Mono<Void> reported(Map<String, FencingToken> due, Mono<Void> advance) {
         Mono<Void> reported = advance;
         for (Map.Entry<String, FencingToken> one : due.entrySet()) {
@@ -235,6 +263,7 @@ public final class ApplicationTransaction<C> {
      */
     public Mono<Void> beforeAlone(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
+        mayHaveWritten |= statement.mayWrite();
         Mono<Void> step;
         if (statement.isPlain()) {
             step = entries.advance(due);
@@ -273,6 +302,7 @@ public final class ApplicationTransaction<C> {
             // Even a doomed transaction must be able to roll back, so that it frees its locks.
             return Mono.empty();
         }
+        mayHaveWritten |= statement.mayWrite();
         Mono<Void> step = OptionalSteps.then(doom(), () -> entries.before(statement, isReadOnly, this::dooming));
         return OptionalSteps.then(step, this::doom);
     }

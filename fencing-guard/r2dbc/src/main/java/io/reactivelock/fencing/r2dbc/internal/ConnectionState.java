@@ -8,7 +8,7 @@ package io.reactivelock.fencing.r2dbc.internal;
  * part    event                                        from                 to
  * ------  -------------------------------------------  -------------------  --------------------
  * begun   the connection arrives outside auto-commit   NO                   UNKNOWN, on MySQL
- *         the server tells its mode                    UNKNOWN              BEFORE_LOAN, or NO if it is manual
+ *         the server tells its mode                    UNKNOWN              FROM_AUTO_COMMIT, or NO if it is manual
  *         a begin in auto-commit, also as a text       any                  FROM_AUTO_COMMIT
  *         a begin in manual mode                       NO                   IN_MANUAL_MODE
  *         auto-commit is turned off, on MySQL          a begun transaction  TURNED_MANUAL
@@ -29,9 +29,6 @@ final class ConnectionState {
 
         /** The drivers for MySQL do not tell manual mode from a transaction that has begun in auto-commit. */
         UNKNOWN,
-
-        /** The guard's entry turns auto-commit off, and does not know that it must turn it on again. */
-        BEFORE_LOAN,
 
         FROM_AUTO_COMMIT,
         IN_MANUAL_MODE,
@@ -81,7 +78,7 @@ final class ConnectionState {
 
     /** Tells whether the bare session would be in a transaction that has left its mode of auto-commit on. */
     boolean hasSuspendedAutoCommit() {
-        return begun == Begun.FROM_AUTO_COMMIT || begun == Begun.BEFORE_LOAN;
+        return begun == Begun.FROM_AUTO_COMMIT;
     }
 
     boolean isReadOnly() {
@@ -96,8 +93,8 @@ final class ConnectionState {
         return health;
     }
 
-    void onMode(boolean isAutoCommit) {
-        begun = isAutoCommit ? Begun.BEFORE_LOAN : Begun.NO;
+    void onMode(boolean hasBegunInAutoCommit) {
+        begun = hasBegunInAutoCommit ? Begun.FROM_AUTO_COMMIT : Begun.NO;
     }
 
     void onBegin(boolean isInTransaction, boolean asksReadOnly) {

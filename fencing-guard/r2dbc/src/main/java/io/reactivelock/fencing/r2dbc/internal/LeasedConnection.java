@@ -129,6 +129,11 @@ final class LeasedConnection {
                 || PooledConnections.bare(real).isAutoCommit();
     }
 
+    /** Answers the application. After a deadlock, only the guard still keeps auto-commit off. */
+    boolean showsAutoCommit() {
+        return current.isUndone() || isAutoCommit();
+    }
+
     /** A begin that the guard has refused leaves the driver in auto-commit. */
     private boolean isInTransaction() {
         return !isAutoCommit() || (state.hasBegun() && gate().failure() != null);
@@ -157,7 +162,8 @@ final class LeasedConnection {
         return send(
                 new UserRequest(real, request, UserStatement.JOINING),
                 turns,
-                () -> state.hasBegun() && isInTransaction() ? usable() : beginNow(null));
+                () -> OptionalSteps.then(
+                        afterDeadlock(), () -> state.hasBegun() && isInTransaction() ? usable() : beginNow(null)));
     }
 
     /** A driver keeps the level of the open transaction apart from that of its session. */
@@ -165,7 +171,7 @@ final class LeasedConnection {
         return send(
                 new UserRequest(real, request, UserStatement.NONE.then(StatementKind.MODE)),
                 turns,
-                () -> usable().doOnSuccess(ready -> {
+                () -> OptionalSteps.then(afterDeadlock(), this::usable).doOnSuccess(ready -> {
                     if (isInTransaction()) {
                         current.endThroughDriver();
                     }
@@ -225,9 +231,17 @@ final class LeasedConnection {
         return state.begun() != Begun.UNKNOWN
                 ? Mono.empty()
                 : ofDriver(session().send(Sql.of("SELECT @@autocommit + 0")))
-                        .doOnNext(reply -> state.onMode(
+                        .doOnNext(reply -> noteMode(
                                 "1".equals(String.valueOf(reply.rows().get(0).get(0)))))
                         .then();
+    }
+
+    /** An error carries no status, so the driver may only now have learnt that its transaction is over. */
+    private void noteMode(boolean isSessionAutoCommit) {
+        state.onMode(isSessionAutoCommit && !isAutoCommit());
+        if (state.hasBegun()) {
+            current.adoptFromAutoCommit();
+        }
     }
 
     /** Takes the guard's steps before a statement, and hands its request over. */
@@ -254,8 +268,18 @@ final class LeasedConnection {
                 : transaction.before(statement, state.isReadOnly());
         return OptionalSteps.then(before, () -> {
             notes.sending(statement);
-            return turn.handOver(gated);
+            return turn.handOver(request.parts().isEmpty() ? gated : gated.concatWith(Mono.defer(this::afterSeries)));
         });
+    }
+
+    /** r2dbc-mariadb sends the rest of a series even after a deadlock, and the bare session commits that rest. */
+    private Mono<Void> afterSeries() {
+        return current.isUndone() ? turns.run(this::afterDeadlock) : Mono.empty();
+    }
+
+    /** Returns to auto-commit if a deadlock has done that to the bare session. Statements behind it may have run. */
+    private Mono<Void> afterDeadlock() {
+        return current.isUndone() ? commitUnlessLost() : Mono.empty();
     }
 
     /** In auto-commit, a statement gets a transaction of its own. */
@@ -301,7 +325,7 @@ final class LeasedConnection {
     }
 
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
-        return unlessClosed(turns.run(() -> beginNow(definition)));
+        return unlessClosed(turns.run(() -> OptionalSteps.then(afterDeadlock(), () -> beginNow(definition))));
     }
 
     private Mono<Void> beginNow(@Nullable TransactionDefinition definition) {
@@ -309,13 +333,9 @@ final class LeasedConnection {
             return usable();
         }
         // r2dbc-mariadb decides here whether it sends a BEGIN, and would later count the guard's requests.
-        // That BEGIN would commit the writes with which the connection has arrived.
         Mono<Void> ofDriver =
                 Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
         return OptionalSteps.then(usable(), () -> {
-            if (state.begun() == Begun.BEFORE_LOAN) {
-                return Mono.empty();
-            }
             state.onBegin(isInTransaction(), Definitions.asksReadOnly(definition));
             return current.begin(ofDriver, Definitions.beginning(definition, state.isReadOnly()));
         });
@@ -370,13 +390,7 @@ final class LeasedConnection {
             return Mono.empty();
         }
         current = current.next();
-        return restoreMode(ended);
-    }
-
-    private Mono<Void> restoreMode(Begun ended) {
-        return ended == Begun.TURNED_MANUAL || ended == Begun.BEFORE_LOAN
-                ? ofDriver(real.setAutoCommit(ended == Begun.BEFORE_LOAN))
-                : Mono.empty();
+        return ended == Begun.TURNED_MANUAL ? ofDriver(real.setAutoCommit(false)) : Mono.empty();
     }
 
     private boolean hasFailedEntry() {
@@ -433,10 +447,8 @@ final class LeasedConnection {
     }
 
     private Mono<Void> rollBackAtClose() {
-        Mono<Void> rollback = current.rollBack(rollbackOfDriver());
-        return state.begun() == Begun.BEFORE_LOAN
-                ? rollback.then(Mono.defer(() -> restoreMode(Begun.BEFORE_LOAN)))
-                : rollback;
+        current.warnOfOpenWrites();
+        return current.rollBack(rollbackOfDriver());
     }
 
     private boolean needsRollback() {

@@ -58,7 +58,7 @@ final class LeasedHandle extends Handle {
             case "commitTransaction" -> connection.commit();
             case "rollbackTransaction" -> connection.rollBack();
             case "setAutoCommit" -> connection.setAutoCommit(Boolean.TRUE.equals(arguments[0]));
-            case "isAutoCommit" -> connection.isAutoCommit();
+            case "isAutoCommit" -> connection.showsAutoCommit();
             case "createSavepoint" -> {
                 Publisher<?> validated = (Publisher<?>) method.invoke(target, arguments);
                 yield R2dbcHandle.like(validated, connection.createSavepoint(String.valueOf(arguments[0])));
