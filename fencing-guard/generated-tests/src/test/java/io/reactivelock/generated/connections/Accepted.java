@@ -55,6 +55,13 @@ enum Accepted {
                     + " auto-commit. On R2DBC, this applies only to statements that travel in one text. If"
                     + " that causes a deadlock, the call fails, stores no row and reports no count.",
             "The statements share one transaction, so that one check covers them all."),
+    BEHIND_A_DEADLOCK(
+            Effect.ROLLED_BACK,
+            "On R2DBC with MySQL and MariaDB, a deadlock can end your transaction while further statements of"
+                    + " it are on their way. The bare driver stores each of them at once. The guard stores them when you"
+                    + " go on with a statement, a begin or a commit, and undoes them if you roll back or close.",
+            "The guard can commit only after a check, and your code has sent them as part of the transaction"
+                    + " that has failed."),
     HIDDEN_PROCEDURE(
             Effect.WARNED,
             "On MySQL and MariaDB, a procedure or script in auto-commit runs inside a transaction of the guard in a"
@@ -75,7 +82,8 @@ enum Accepted {
             "Its later transactions would run without a check."),
     OPEN_AT_CLOSE(
             Effect.ROLLED_BACK,
-            "`close()` rolls back a transaction that the pool would keep or commit, and may restore auto-commit.",
+            "`close()` rolls back a transaction that the pool would keep or commit, and may restore auto-commit."
+                    + " The guard warns if that may undo a write which it has seen.",
             "The pool or the next borrower would commit it without a check."),
     EAGER_RESULTS(
             Effect.OTHER_ANSWER,
@@ -83,11 +91,22 @@ enum Accepted {
                     + " not send a bound one. The results of one text appear together, so a cancel at the first"
                     + " result stops none of its statements.",
             "The guard reads the results before its commit, and emits them after it."),
+    UNSTORED_COUNT(
+            Effect.NO_COUNT,
+            "On R2DBC, a write in auto-commit emits only the error if its commit fails, as for a deferred"
+                    + " constraint. r2dbc-postgresql can emit the count before that error.",
+            "The guard reports no count for rows that are not stored."),
     READ_ONLY_ON_THE_PRIMARY(
             Effect.OTHER_MODE,
             "On JDBC, `setReadOnly(true)` has no effect under a lease if the driver would move to a replica for it, or"
                     + " if the guard cannot tell. Such a transaction accepts writes.",
             "A replica may lack the previous holder's last write."),
+    CAST(
+            Effect.OTHER_ANSWER,
+            "A cast of a connection, statement or result to a class of the driver throws `ClassCastException`. On JDBC,"
+                    + " so does a cast to one of the driver's interfaces. Call `unwrap` there, as behind a pool. On"
+                    + " R2DBC, cast to the driver's interface.",
+            "The guard must see each call that can send, so it hands out proxies, which cannot extend a class."),
     DIAGNOSTICS(
             Effect.OTHER_ANSWER,
             "On MySQL and MariaDB, `SHOW WARNINGS` is empty after a write in auto-commit. `ROW_COUNT()` and"
@@ -131,6 +150,8 @@ enum Accepted {
         FAILS_WHOLE,
         /** A call that fails on the bare driver too may report its failed transaction. The other calls must agree. */
         OTHER_ERROR,
+        /** A valid holder's call that fails as on the bare driver may lack the count before its error. */
+        NO_COUNT,
         /** A valid holder's connection may lose its open transaction at the close, and return in auto-commit. */
         ROLLED_BACK,
         /** A valid holder's call may get another answer. The data and all other calls stay the same. */

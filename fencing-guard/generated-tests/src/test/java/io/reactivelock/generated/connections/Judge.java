@@ -139,6 +139,8 @@ final class Judge<S extends Side> {
             Optional<String> kind = outcome.differenceFrom(expected, topic);
             if (kind.isPresent() && mayBe(index, Effect.OTHER_ANSWER) && outcome.isStartOf(expected)) {
                 accept.accept(call(index).accepted());
+            } else if (mayBe(index, Effect.NO_COUNT) && outcome.lacksOnlyLastCount(expected)) {
+                accept.accept(call(index).accepted());
             } else if (kind.isPresent() && mayBe(index, Effect.FAILS_WHOLE) && outcome.isDeadlockWithoutCounts()) {
                 leftOut.add(index);
                 return compare(valid, leftOut);

@@ -70,6 +70,16 @@ record Outcome(List<String> values, List<String> warnings, Throwable failure) {
                 && values.equals(bare.values.subList(0, Math.min(values.size(), bare.values.size())));
     }
 
+    /** Tells whether the call has failed as on the bare driver, which has reported a count directly before that. */
+    boolean lacksOnlyLastCount(Outcome bare) {
+        return failure != null
+                && error().equals(bare.error())
+                && warnings.equals(bare.warnings)
+                && bare.values.size() == values.size() + 1
+                && values.equals(bare.values.subList(0, values.size()))
+                && bare.values.get(values.size()).startsWith("count");
+    }
+
     private Stream<Throwable> causes() {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
     }

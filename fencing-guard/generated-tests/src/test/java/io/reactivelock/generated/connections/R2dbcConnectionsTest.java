@@ -79,6 +79,27 @@ class R2dbcConnectionsTest {
                             "beginTransaction()",
                             "cross the locks of three bindings",
                             "getRowsUpdated() of a bound update"),
+                    List.of("beginTransaction()", "cross the locks of three bindings"),
+                    List.of(
+                            "cross the locks of execute BEGIN; {first}; SELECT meet(2); {second}; COMMIT",
+                            "isAutoCommit()"),
+                    List.of(
+                            "beginTransaction()",
+                            "cross the locks of execute UPDATE item_# SET n = n + meet(id) WHERE id < 4",
+                            "isAutoCommit()",
+                            "beginTransaction()",
+                            "getRowsUpdated() of a bound update",
+                            "rollbackTransaction()"),
+                    List.of(
+                            "beginTransaction()",
+                            LOCK,
+                            "cross the locks of execute CALL pauses_halfway_#()",
+                            "getRowsUpdated() of a bound update"),
+                    List.of(
+                            "beginTransaction()",
+                            LOCK,
+                            "execute DROP TABLE IF EXISTS missing",
+                            "getRowsUpdated() of a bound update"),
                     List.of("beginTransaction()", "query behind commitTransaction()"),
                     List.of("beginTransaction()", "getRowsUpdated() of a bound update", LOCK, "beginTransaction()"),
                     List.of("beginTransaction()", LOCK, "getRowsUpdated() of a bound update", "setAutoCommit(true)"));

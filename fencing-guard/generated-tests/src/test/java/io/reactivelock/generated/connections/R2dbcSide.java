@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.r2dbc.postgresql.api.PostgresqlException;
 import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.Statement;
@@ -34,6 +35,8 @@ final class R2dbcSide extends Side {
     /** A segment does not tell a warning from an error, but its SQLSTATE does. Only PostgreSQL has no numbers. */
     private static final Pattern WARNING = Pattern.compile("0[01].*|25001/0|25P01/0");
 
+    private static final int DEADLOCK = 1213;
+
     Connection connection;
     boolean isGuarded;
 
@@ -49,11 +52,11 @@ final class R2dbcSide extends Side {
 
     /**
      * With a fetch size, r2dbc-postgresql signals an error one round trip before it learns the transaction's status. On
-     * MySQL, only the next reply shows a transaction that a failed procedure has left open.
+     * MySQL, only the next reply shows whether a deadlock or a failed procedure or script has left one open.
      */
     private boolean awaitsStatus;
 
-    private volatile boolean isProcedure;
+    private volatile boolean isProcedureOrScript;
 
     R2dbcSide(int number, Connection connection) {
         super(number);
@@ -69,7 +72,7 @@ final class R2dbcSide extends Side {
     private record Warning(String state, int code) {}
 
     Statement statement(String template) {
-        isProcedure = template.startsWith("CALL");
+        isProcedureOrScript = template.startsWith("CALL") || template.contains(";");
         return connection.createStatement(sql(template));
     }
 
@@ -184,7 +187,9 @@ final class R2dbcSide extends Side {
             }
         }
         if (first != null) {
-            awaitsStatus |= first instanceof PostgresqlException || isProcedure;
+            awaitsStatus |= first instanceof PostgresqlException
+                    || isProcedureOrScript
+                    || (first instanceof R2dbcException error && error.getErrorCode() == DEADLOCK);
             throw first;
         }
     }

@@ -17,6 +17,9 @@ final class Survey<S extends Side> implements AutoCloseable {
     /** One symptom can have several causes. */
     private static final int SHRUNK = Integer.getInteger("reactivelock.examples", 2);
 
+    /** A long run shows how far it has come, so that another one can go on from there. */
+    private static final int BETWEEN_REPORTS = 250;
+
     private final String name;
     private final Vocabulary<S> vocabulary;
     private final Runner<S> runner;
@@ -44,6 +47,9 @@ final class Survey<S extends Side> implements AutoCloseable {
 
     void judge(long seed) {
         judge("seed " + seed, Generator.sequence(vocabulary, seed));
+        if ((sequences + unjudged) % BETWEEN_REPORTS == 0) {
+            System.out.println(counts() + ", up to seed " + seed);
+        }
     }
 
     void judge(String origin, Sequence<S> sequence) {
@@ -112,12 +118,15 @@ final class Survey<S extends Side> implements AutoCloseable {
                 .toList();
     }
 
+    private String counts() {
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+        return "%s: %d of %d sequences fail %s, %d others not judged, in %d s"
+                .formatted(name, failed, sequences, breaches, unjudged, seconds);
+    }
+
     @Override
     public String toString() {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
-        StringBuilder report = new StringBuilder(
-                "%s: %d of %d sequences fail %s, %d others not judged, in %d s; accepted differences: %s"
-                        .formatted(name, failed, sequences, breaches, unjudged, seconds, accepted));
+        StringBuilder report = new StringBuilder(counts() + "; accepted differences: " + accepted);
         kinds.forEach((title, kind) -> {
             report.append("\n  ").append(kind.count).append(" x ").append(title);
             kind.examples.entrySet().stream()
