@@ -99,6 +99,12 @@
       <artifactId>commons-dbcp2</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.agroal</groupId>
+      <artifactId>agroal-pool</artifactId>
+      <version>2.8</version>
+      <scope>test</scope>
+    </dependency>
     <!-- The embedded Redis brings a version that is too old for DBCP2. -->
     <dependency>
       <groupId>org.apache.commons</groupId>

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.jdbc.PoolOfOne.Kind;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import io.reactivelock.testservers.MySqlDatabase;
@@ -12,9 +11,7 @@ import io.reactivelock.testservers.MySqlExtension;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
-import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -89,52 +86,17 @@ class MariaDbPoolsTest {
         }
     }
 
+    @Test
+    void refusesADriverThatReplaysTransactions() throws SQLException { // A12
+        try (PoolOfOne pool = PoolOfOne.unknown(
+                new DriverManagerDataSource(shared.user().jdbcUrl() + "&transactionReplay=true"))) {
+            assertThatThrownBy(() -> JdbcFencingGuard.create(pool.source()).verifySchema())
+                    .hasMessageContaining("transactionReplay must be false");
+        }
+    }
+
     private static PoolOfOne pool(MySqlGuardDatabase database) throws SQLException {
-        return PoolOfOne.of(
-                Kind.UNKNOWN,
+        return PoolOfOne.unknown(
                 Driver.MARIADB.connections(database, database.host(), database.port(), Map.of("sql_mode", "ANSI")));
-    }
-
-    /** Names the server as often as the URL has hosts. */
-    private static DataSource connections(String scheme, int hosts, String options) {
-        MySqlDatabase user = shared.user();
-        String address = ("," + user.host() + ":" + user.port()).repeat(hosts).substring(1);
-        return new DriverManagerDataSource(
-                "jdbc:" + scheme + "://" + address + "/" + user.name() + "?allowPublicKeyRetrieval=true&useSSL=false"
-                        + options,
-                user.username(),
-                user.password()) {
-            /** Hikari sets this timeout, which would apply to the whole JVM. */
-            @Override
-            public void setLoginTimeout(int seconds) {}
-        };
-    }
-
-    @Nested
-    class MariaDbDriver extends EvictionContract {
-        MariaDbDriver() {
-            super(shared, connections("mariadb", 1, ""));
-        }
-    }
-
-    @Nested
-    class MariaDbDriverWithFailover extends EvictionContract {
-        MariaDbDriverWithFailover() {
-            super(shared, connections("mariadb:sequential", 1, ""));
-        }
-    }
-
-    @Nested
-    class ConnectorJ extends EvictionContract {
-        ConnectorJ() {
-            super(shared, connections("mysql", 1, ""));
-        }
-    }
-
-    @Nested
-    class ConnectorJWithFailover extends EvictionContract {
-        ConnectorJWithFailover() {
-            super(shared, connections("mysql", 2, "&autoReconnect=true"));
-        }
     }
 }

@@ -49,7 +49,7 @@ class PgDriverTest {
                 "prepareThreshold=-1"
             })
     void writesOnceAndRejectsAStaleToken(String options) throws SQLException {
-        try (PoolOfOne pool = PoolOfOne.of(PoolOfOne.Kind.HIKARI, connections(options))) {
+        try (PoolOfOne pool = PoolOfOne.hikari(connections(options))) {
             JdbcFencingGuard guard = JdbcFencingGuard.create(pool.source());
             FencingToken token = token(2);
             guard.verifySchema();

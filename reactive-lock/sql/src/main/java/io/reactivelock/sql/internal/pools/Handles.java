@@ -45,25 +45,16 @@ final class Handles {
         return known.isPresent() ? (Connection) known.get() : handle.unwrap(Connection.class);
     }
 
-    /** Shows a pool the error of a closed connection. MariaDB's driver raises it only for a statement that runs. */
-    static void failStatement(Connection handle) {
-        quietly(() -> {
-            try (Statement statement = handle.createStatement()) {
-                statement.execute("SELECT 1");
-            }
-        });
-    }
-
-    static void quietly(Step step) {
-        try {
-            step.run();
-        } catch (SQLException | RuntimeException e) {
-            LOG.debug("A connection reports an error during its eviction", e);
+    /**
+     * Shows a pool the error of a closed connection, and returns false if there was none. MariaDB's driver raises it only
+     * for a statement that runs.
+     */
+    static boolean failStatement(Connection handle) {
+        try (Statement statement = handle.createStatement()) {
+            statement.execute("SELECT 1");
+            return false;
+        } catch (SQLException | RuntimeException expected) {
+            return true;
         }
-    }
-
-    @FunctionalInterface
-    interface Step {
-        void run() throws SQLException;
     }
 }

@@ -38,13 +38,12 @@ final class HikariKind implements PoolKind {
 
     @Override
     public Optional<Eviction> evict(@Nullable Object pool, Connection handle, Connection own) {
-        if (pool == null && !handle.getClass().getName().startsWith(PACKAGE)) {
+        boolean isWrapped = !handle.getClass().getName().startsWith(PACKAGE);
+        if (isWrapped && pool == null) {
             return Optional.empty();
         }
-        return Optional.of(() -> {
-            Handles.failStatement(handle);
-            return handle.isClosed();
-        });
+        // Hikari closes its handle when it drops the connection, but a wrapper need not pass that on.
+        return Optional.of(() -> Handles.failStatement(handle) && (isWrapped || handle.isClosed()));
     }
 
     @Override

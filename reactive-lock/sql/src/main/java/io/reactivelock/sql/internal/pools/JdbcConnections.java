@@ -32,30 +32,38 @@ public final class JdbcConnections {
      *
      * @param source the origin of the connection
      * @param own the result of {@link #ofDriver} at the loan, because a connection that has ended no longer unwraps
+     * @return false if the pool may lend the connection again, of which the log warns once
      */
-    public static void evict(DataSource source, Connection handle, Connection own) {
+    public static boolean evict(DataSource source, Connection handle, Connection own) {
         try {
-            // A handle is also closed if only its session has ended, and its pool may not know that yet.
-            boolean wasClosed = handle.isClosed();
-            if (wasClosed && (own == handle || !own.isClosed())) {
-                return; // the session behind a returned handle belongs to another borrower
-            }
-            Optional<PoolKind.Eviction> known = KnownPools.evict(source, handle, own);
-            if (known.isEmpty() && wasClosed && KnownPools.behind(source).isPresent()) {
-                return; // a known pool has dropped the connection already
-            }
-            JdbcDrivers.reportAsBroken(own);
-            // Agroal never takes an aborted handle back, so only an unknown pool gets this sign.
-            Handles.quietly(() -> (known.isPresent() ? own : handle).abort(Runnable::run));
-            Handles.quietly(() -> JdbcDrivers.closeForGood(own));
-            if (!(known.isPresent() ? known.get().finish() : finishUnknown(handle, own))) {
-                warnOnce(source);
+            if (end(source, handle, own)) {
+                return true;
             }
         } catch (SQLException | RuntimeException e) {
             LOG.debug("Could not evict a connection", e);
-            Handles.quietly(() -> own.abort(Runnable::run));
-            warnOnce(source);
+            quietly(() -> own.abort(Runnable::run));
         }
+        HiddenPart.logOnce("A connection of " + source.getClass().getName() + " had to be closed, and this library"
+                + " cannot tell whether that pool has dropped it. Let the pool validate each connection before it lends"
+                + " it.");
+        return false;
+    }
+
+    private static boolean end(DataSource source, Connection handle, Connection own) throws SQLException {
+        // A handle is also closed if only its session has ended, and its pool may not know that yet.
+        boolean wasClosed = handle.isClosed();
+        if (wasClosed && (own == handle || !own.isClosed())) {
+            return true; // the session behind a returned handle belongs to another borrower
+        }
+        Optional<PoolKind.Eviction> known = KnownPools.evict(source, handle, own);
+        if (known.isEmpty() && wasClosed && KnownPools.behind(source).isPresent()) {
+            return true; // a known pool has dropped the connection already
+        }
+        JdbcDrivers.reportAsBroken(own);
+        // Agroal never takes an aborted handle back, so only an unknown pool gets this sign.
+        quietly(() -> (known.isPresent() ? own : handle).abort(Runnable::run));
+        quietly(() -> JdbcDrivers.closeForGood(own));
+        return known.isPresent() ? known.get().finish() : finishUnknown(handle, own);
     }
 
     /** A driver that lends its own connections knows of their end. */
@@ -67,9 +75,16 @@ public final class JdbcConnections {
         return false;
     }
 
-    private static void warnOnce(DataSource source) {
-        HiddenPart.logOnce("A connection of " + source.getClass().getName() + " had to be closed, and this library"
-                + " cannot tell whether that pool has dropped it. Let the pool validate each connection before it lends"
-                + " it.");
+    private static void quietly(Step step) {
+        try {
+            step.run();
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("A connection reports an error during its eviction", e);
+        }
+    }
+
+    @FunctionalInterface
+    private interface Step {
+        void run() throws SQLException;
     }
 }

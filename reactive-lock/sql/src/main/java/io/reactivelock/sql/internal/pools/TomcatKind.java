@@ -6,6 +6,7 @@ import static io.reactivelock.sql.internal.drivers.DriverParts.named;
 
 import io.reactivelock.shared.internal.ForeignMember;
 import io.reactivelock.shared.internal.ForeignType;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +26,11 @@ final class TomcatKind implements PoolKind {
     private static final ForeignMember CONNECT = method(ENTRIES, "connect");
     private static final ForeignMember CONNECTION = method(ENTRIES, "getConnection");
     private static final ForeignMember DISCARD = method(ENTRIES, "setDiscarded", "boolean");
+
+    private static final ForeignType INTERCEPTORS = named(PACKAGE + "JdbcInterceptor");
+    private static final ForeignMember NEXT = method(INTERCEPTORS, "getNext");
+    private static final ForeignType LAST_INTERCEPTORS = named(PACKAGE + "ProxyConnection");
+    private static final ForeignMember ENTRY = method(LAST_INTERCEPTORS, "getConnection");
 
     @Override
     public List<String> packages() {
@@ -46,11 +52,23 @@ final class TomcatKind implements PoolKind {
     @Override
     public Optional<Eviction> evict(@Nullable Object pool, Connection handle, Connection own)
             throws ReflectiveOperationException {
-        Optional<Object> entry = Handles.unwrap(handle, ENTRIES);
-        if (entry.isEmpty()) {
+        Object entry = entryOf(handle);
+        if (entry == null) {
             return Optional.empty();
         }
-        DISCARD.call(entry.get(), true);
+        DISCARD.call(entry, true);
         return Optional.of(Eviction.DONE);
+    }
+
+    /** The pool's handle is a proxy with a chain of interceptors. Only older versions also unwrap to the entry. */
+    private static @Nullable Object entryOf(Connection handle) throws ReflectiveOperationException {
+        Object link = Proxy.isProxyClass(handle.getClass()) ? Proxy.getInvocationHandler(handle) : handle;
+        if (!INTERCEPTORS.isInstance(link)) {
+            return Handles.unwrap(handle, ENTRIES).orElse(null);
+        }
+        while (link != null && !LAST_INTERCEPTORS.isInstance(link)) {
+            link = NEXT.of(link);
+        }
+        return ENTRY.of(link);
     }
 }
