@@ -88,8 +88,8 @@ class MariaDbPoolsTest {
 
     @Test
     void refusesADriverThatReplaysTransactions() throws SQLException { // A12
-        try (PoolOfOne pool = PoolOfOne.unknown(
-                new DriverManagerDataSource(shared.user().jdbcUrl() + "&transactionReplay=true"))) {
+        try (PoolOfOne pool =
+                PoolOfOne.unknown(new DriverManagerDataSource(shared.user().jdbcUrl() + "&transactionReplay=true"))) {
             assertThatThrownBy(() -> JdbcFencingGuard.create(pool.source()).verifySchema())
                     .hasMessageContaining("transactionReplay must be false");
         }

@@ -18,7 +18,8 @@ abstract class PoolKindContract extends EvictionContract {
                 Connection only = pool.source().getConnection()) {
             long lent = driver.sessionOf(only);
             long own;
-            try (Connection outside = OutsidePool.of(pool.source()).orElseThrow().connect()) {
+            try (Connection outside =
+                    OutsidePool.of(pool.source()).orElseThrow().connect()) {
                 own = driver.sessionOf(outside);
             }
 

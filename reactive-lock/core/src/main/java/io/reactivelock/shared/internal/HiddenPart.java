@@ -33,7 +33,8 @@ public record HiddenPart(String part, String effect, String advice) {
         try {
             return Optional.ofNullable(reach.get());
         } catch (InvocationTargetException ofLibrary) {
-            Loggers.getLogger(HiddenPart.class).debug("{} did not show {}: {}", owner.getClass(), part, String.valueOf(ofLibrary.getCause()));
+            Loggers.getLogger(HiddenPart.class)
+                    .debug("{} did not show {}: {}", owner.getClass(), part, String.valueOf(ofLibrary.getCause()));
         } catch (ReflectiveOperationException | ClassCastException | IllegalArgumentException otherVersion) {
             warnOnce(owner);
         }
