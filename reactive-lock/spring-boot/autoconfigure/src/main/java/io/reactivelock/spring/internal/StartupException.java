@@ -44,6 +44,8 @@ public final class StartupException extends IllegalStateException {
     }
 
     /**
+     * Explains that the pool leads to another database than the lock backend needs.
+     *
      * @param wanted the database that the backend needs
      * @param id its name in the backend's artifact
      */

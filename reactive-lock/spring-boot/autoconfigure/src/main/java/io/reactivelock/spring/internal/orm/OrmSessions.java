@@ -32,6 +32,8 @@ public final class OrmSessions {
     private OrmSessions() {}
 
     /**
+     * Clears the open sessions of this thread before it waits for a lock.
+     *
      * @throws IllegalStateException if an entity has changes that are not stored
      */
     public static void forgetEarlierReads(String lock) {

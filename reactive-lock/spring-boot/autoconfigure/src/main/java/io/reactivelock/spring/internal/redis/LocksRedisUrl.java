@@ -39,6 +39,8 @@ public final class LocksRedisUrl {
     }
 
     /**
+     * Parses the value of the property.
+     *
      * @throws StartupException if the URL is invalid; it omits the password, and any cause that might contain
      *     it
      */
