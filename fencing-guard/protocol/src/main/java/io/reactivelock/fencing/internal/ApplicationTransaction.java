@@ -13,6 +13,7 @@ import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.shared.internal.FailureReason;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -135,7 +136,7 @@ public final class ApplicationTransaction<C> {
 
     /**
      * Finds the guard's schema unless it is known. Call it before the connection's first statement under a lease. A
-     * session that may be in another schema by then uses that of the pool.
+     * session that may be in another schema by then, or whose transaction has failed, uses that of the pool.
      */
     public Mono<Void> locate() {
         GuardSchemas schemas = runner.fenced().schemas();
@@ -154,6 +155,10 @@ public final class ApplicationTransaction<C> {
                     schemas.record(link.session(), schema);
                     found(schema);
                 })
+                // A failed transaction answers no question, and must still be able to roll back or to recover.
+                .onErrorResume(
+                        error -> FailureReason.TRANSACTION_ABORTED.isOf(error) && !schemas.isAmbiguous(),
+                        aborted -> ofPool.doOnNext(this::found).switchIfEmpty(Mono.error(aborted)))
                 .then());
     }
 
