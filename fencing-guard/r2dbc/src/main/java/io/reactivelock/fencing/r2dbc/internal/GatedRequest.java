@@ -46,7 +46,9 @@ final class GatedRequest extends Flux<Object> {
         Passage passage = new Passage(actual, request);
         request.countedAs(passage);
         actual.onSubscribe(passage);
-        if (handle.mayReadAhead()) {
+        if (handle.mustReadAhead()) {
+            passage.readAhead();
+        } else if (handle.mayReadAhead()) {
             request.whenAwaited(passage::readAhead);
         }
         if (passage.isWithdrawn) {

@@ -41,6 +41,9 @@ final class R2dbcHandle extends Handle {
     /** Whether this statement has several sets of parameters. */
     private volatile boolean isSeries;
 
+    /** Whether this is the result of one among several bindings of an application, which its reader sends. */
+    private volatile boolean isResultOfSeries;
+
     private final Origin origin;
 
     /** The sender of a request, and what a late reader of its results could do. */
@@ -158,7 +161,18 @@ final class R2dbcHandle extends Handle {
 
     /** Returns the stand-in for a result that this statement has emitted. */
     Object result(Object value, Gate.Request emittedBy) {
-        return new R2dbcHandle(value, gate, session, emittedBy, origin).proxy(INTERFACES);
+        R2dbcHandle result = new R2dbcHandle(value, gate, session, emittedBy, origin);
+        result.isResultOfSeries = origin == Origin.APPLICATION_WHEN_READ && sendsOnlyWhenRead();
+        return result.proxy(INTERFACES);
+    }
+
+    /**
+     * Tells whether a reader of this result must not wait for demand. r2dbc-postgresql sends the next binding without a
+     * turn, so that binding can overtake a statement for the previous count. Its reply would then block the reply to
+     * that statement, for which its reader waits.
+     */
+    boolean mustReadAhead() {
+        return isResultOfSeries;
     }
 
     /** Tells whether this object's publishers emit results. The values of a result belong to the user. */

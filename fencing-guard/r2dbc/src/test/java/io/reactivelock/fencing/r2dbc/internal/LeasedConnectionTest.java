@@ -3,7 +3,9 @@ package io.reactivelock.fencing.r2dbc.internal;
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.Result;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
@@ -14,15 +16,19 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** The order of a leased connection's steps, which is the same for every driver. */
 class LeasedConnectionTest {
@@ -66,6 +72,64 @@ class LeasedConnectionTest {
                 .havingCause()
                 .isInstanceOf(FencingGuardException.class)
                 .withMessageContaining("the work has ended");
+    }
+
+    /** The factory has no pool, so the guard has never asked this session for its schema. */
+    @Test
+    void rollsBackATransactionThatHasFailedBeforeTheLock() { // E23
+        Mono<Connection> failed = Mono.<Connection>from(factory.create())
+                .delayUntil(
+                        connection -> execute(connection, "BEGIN; SELECT 1 / 0").onErrorComplete());
+
+        Mono<Boolean> isAutoCommit = guard.withLock(
+                locks,
+                LockRequest.of(UUID.randomUUID().toString()).leaseTime(NEVER),
+                lease -> Mono.usingWhen(
+                        checked.create(failed),
+                        connection -> execute(connection, "ROLLBACK").then(Mono.fromSupplier(connection::isAutoCommit)),
+                        Connection::close));
+
+        assertThat(isAutoCommit.block(PATIENCE)).isTrue();
+    }
+
+    /** The subscribing thread loses its processor until the first reply, and has the connection's turn meanwhile. */
+    @Test
+    void aBindingThatOvertakesTheStatementForAnEarlierRowDoesNotBlockIt() { // E23
+        CompletableFuture<Void> firstReply = new CompletableFuture<>();
+        Function<Connection, Flux<Integer>> series = connection -> Flux.from(connection
+                        .createStatement("SELECT $1::int")
+                        .bind(0, 1)
+                        .add()
+                        .bind(0, 2)
+                        .execute())
+                .<Integer>concatMap(result -> reader -> {
+                    Flux.from(result.flatMap(segment -> segment instanceof Result.RowSegment row
+                                    ? Mono.justOrEmpty(row.row().get(0, Integer.class))
+                                    : Mono.empty()))
+                            .doAfterTerminate(() -> firstReply.complete(null))
+                            .subscribe(reader);
+                    assertThat(firstReply).succeedsWithin(PATIENCE);
+                })
+                .concatMap(number -> execute(connection, "SELECT 1").thenReturn(number))
+                .subscribeOn(Schedulers.boundedElastic(), false);
+
+        Mono<List<Integer>> numbers = guard.withLock(
+                locks,
+                LockRequest.of(UUID.randomUUID().toString()).leaseTime(NEVER),
+                lease -> Mono.usingWhen(
+                        checked.create(factory.create()),
+                        connection -> Mono.from(connection.beginTransaction())
+                                .thenMany(series.apply(connection))
+                                .collectList(),
+                        Connection::close));
+
+        assertThat(numbers.block(PATIENCE)).containsExactly(1, 2);
+    }
+
+    private static Mono<Void> execute(Connection connection, String sql) {
+        return Flux.from(connection.createStatement(sql).execute())
+                .concatMap(Result::getRowsUpdated)
+                .then();
     }
 
     private Mono<Void> onLeased(Function<LeasedConnection, Mono<Void>> work) {
