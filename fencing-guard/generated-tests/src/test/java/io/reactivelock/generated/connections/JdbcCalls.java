@@ -323,12 +323,7 @@ final class JdbcCalls {
 
     private void addMetadata() {
         add(METADATA, "getCatalog()", s -> s.see(s.connection.getCatalog()));
-        add(METADATA, "isValid()", s -> {
-            if (driver == JdbcDriver.CONNECTOR_J) {
-                s.closeCursor(); // its ping during a stream would close the connection
-            }
-            s.see(s.connection.isValid(0));
-        });
+        add(METADATA, "isValid()", s -> s.see(s.isValid()));
         add(METADATA, "getWarnings()", s -> s.seeWarnings(s.connection.getWarnings()));
         add(METADATA, "getMetaData().getPrimaryKeys()", s -> {
             String home = tables.named("{home}");

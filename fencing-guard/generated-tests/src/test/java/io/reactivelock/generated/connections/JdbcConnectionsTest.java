@@ -77,6 +77,7 @@ class JdbcConnectionsTest {
                     List.of("execute {first}; BEGIN; {second}; {fail}; COMMIT", "execute ROLLBACK"),
                     List.of("getGeneratedKeys() before and after a migration"),
                     List.of("execute COMMIT AND CHAIN", LOCK, "executeUpdate with parameters", "execute ROLLBACK"),
+                    List.of("execute BEGIN", LOCK, "isValid()", "executeUpdate with parameters"),
                     List.of("execute BEGIN", "executeUpdate with parameters", LOCK));
         }
 

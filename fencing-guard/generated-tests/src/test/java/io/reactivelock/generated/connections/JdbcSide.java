@@ -16,6 +16,7 @@ final class JdbcSide extends Side {
     private final JdbcDriver driver;
     Savepoint savepoint;
     Statement kept;
+    private boolean hasPinged;
     private volatile Statement running;
     private Object unwrapped;
     private Statement reader;
@@ -111,6 +112,15 @@ final class JdbcSide extends Side {
         }
     }
 
+    /** Connector/J forgets the status of the transaction at a ping, and would close the connection during a stream. */
+    boolean isValid() throws SQLException {
+        if (driver == JdbcDriver.CONNECTOR_J) {
+            closeCursor();
+            hasPinged = true;
+        }
+        return connection.isValid(0);
+    }
+
     @Override
     boolean isAutoCommit() throws SQLException {
         return connection.getAutoCommit();
@@ -119,7 +129,7 @@ final class JdbcSide extends Side {
     @Override
     boolean isInTransaction() throws SQLException {
         // an error of MySQL carries no status, so its drivers guess until the next reply
-        if (hasFailed() && driver != JdbcDriver.PGJDBC && cursor == null) {
+        if ((hasFailed() || hasPinged) && driver != JdbcDriver.PGJDBC && cursor == null) {
             try (Statement statement = pooled.createStatement()) {
                 statement.execute("DO 0"); // Connector/J ignores the status in the reply to a ping
             }

@@ -65,9 +65,17 @@ record Outcome(List<String> values, List<String> warnings, Throwable failure) {
 
     /** Tells whether the call has only omitted its last answers, or was refused at that point. */
     boolean isStartOf(Outcome bare) {
+        List<String> own = answers();
+        List<String> all = bare.answers();
         return (isRefusal() || error().equals(bare.error()))
-                && !values.isEmpty()
-                && values.equals(bare.values.subList(0, Math.min(values.size(), bare.values.size())));
+                && !own.isEmpty()
+                && own.equals(all.subList(0, Math.min(own.size(), all.size())));
+    }
+
+    /** r2dbc-mysql ends the rows of each query with an empty count, which must not hide that only rows are missing. */
+    private List<String> answers() {
+        int last = values.size() - 1;
+        return last > 0 && values.get(last).equals("count 0") ? values.subList(0, last) : values;
     }
 
     /** Tells whether the call has failed as on the bare driver, which has reported a count directly before that. */

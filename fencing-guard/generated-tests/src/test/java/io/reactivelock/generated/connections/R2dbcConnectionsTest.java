@@ -54,6 +54,12 @@ class R2dbcConnectionsTest {
         @Override
         List<List<String>> rareSequences() {
             return List.of(
+                    List.of(
+                            "beginTransaction()",
+                            "getRowsUpdated() of a duplicate",
+                            LOCK,
+                            "execute ROLLBACK",
+                            "getRowsUpdated() of a bound update"),
                     List.of("execute BEGIN", "setAutoCommit(false)", "execute CALL commits_#()", "execute ROLLBACK"),
                     List.of(
                             "beginTransaction(readOnly true)",
@@ -73,6 +79,7 @@ class R2dbcConnectionsTest {
                     List.of("execute CALL fails_halfway_#()", "execute ROLLBACK"),
                     List.of("execute {first}; BEGIN; {second}; {fail}; COMMIT", "isAutoCommit()"),
                     List.of("read on another thread three bindings", "update for each count of a batch"),
+                    List.of("setAutoCommit(false)", "update for each count of three bindings"),
                     List.of("look for the row of each count from another session"),
                     List.of("cancel three bindings", "cross the locks of three bindings"),
                     List.of(
