@@ -6,6 +6,7 @@ import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.reactivelock.redis.RedisLockBackend;
+import io.reactivelock.shared.internal.HiddenPart;
 import io.reactivelock.spring.internal.StartupException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -21,7 +22,6 @@ import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfigu
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
-import reactor.util.Loggers;
 
 /**
  * The Redis client for the locks, with the settings of the application's connection factory. It is a separate bean, so
@@ -85,8 +85,8 @@ public final class LockRedisClient {
     private static boolean isStaticMasterReplica(LettuceConnectionFactory factory) {
         Field configuration = ReflectionUtils.findField(LettuceConnectionFactory.class, CONFIGURATION);
         if (configuration == null) {
-            Loggers.getLogger(LOGGER)
-                    .warn("This version of Spring Data Redis hides its configuration. Make sure that it is no static"
+            HiddenPart.logOnce(
+                    "This version of Spring Data Redis hides its configuration. Make sure that it is no static"
                             + " master-replica list, with which the locks cannot follow a failover");
             return false;
         }

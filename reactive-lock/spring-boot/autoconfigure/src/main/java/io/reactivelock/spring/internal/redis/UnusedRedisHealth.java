@@ -1,5 +1,6 @@
 package io.reactivelock.spring.internal.redis;
 
+import io.reactivelock.shared.internal.HiddenPart;
 import io.reactivelock.spring.internal.LockUse;
 import java.lang.reflect.Method;
 import java.util.HashSet;
@@ -26,21 +27,31 @@ public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environme
     private static final List<String> REGISTRIES =
             List.of("healthContributorRegistry", "reactiveHealthContributorRegistry");
 
+    private static final HiddenPart REMOVAL = new HiddenPart(
+            "its method to remove an indicator",
+            "an application without Redis is reported as down",
+            "Set management.health.redis.enabled=false.");
+
     @Override
     public void afterSingletonsInstantiated() {
         if (!beans.containsBean(FACTORY) || isConfigured() || isUsed()) {
             return;
         }
         for (String name : REGISTRIES) {
-            Object registry = beans.containsBean(name) ? beans.getBean(name) : null;
-            Method remove = registry == null
-                    ? null
-                    : ReflectionUtils.findMethod(registry.getClass(), "unregisterContributor", String.class);
-            if (remove != null) {
-                ReflectionUtils.makeAccessible(remove);
-                ReflectionUtils.invokeMethod(remove, registry, "redis");
+            if (beans.containsBean(name)) {
+                removeFrom(beans.getBean(name));
             }
         }
+    }
+
+    private static void removeFrom(Object registry) {
+        Method remove = ReflectionUtils.findMethod(registry.getClass(), "unregisterContributor", String.class);
+        if (remove == null) {
+            REMOVAL.warnOnce(registry);
+            return;
+        }
+        ReflectionUtils.makeAccessible(remove);
+        ReflectionUtils.invokeMethod(remove, registry, "redis");
     }
 
     private boolean isConfigured() {
