@@ -32,9 +32,6 @@ import reactor.core.publisher.Mono;
  * and a subclass may create clients differently. The method for this is protected, so it is called by reflection.
  */
 public final class LockRedisClient {
-    /** Applications configure the logger by this released name. */
-    private static final String LOGGER = "io.reactivelock.spring.client.LockRedisClient";
-
     /** Shorter than Lettuce's default, so that a waiting acquire finds a new master sooner. */
     private static final Duration TOPOLOGY_REFRESH = Duration.ofSeconds(1);
 
