@@ -3,6 +3,7 @@ package io.reactivelock.testservers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +16,9 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Pgpool implements AutoCloseable {
     private static final Executable EXECUTABLE = new Executable("pgpool", "pgpool");
+
+    /** Starts a program in an IPC namespace of its own. The system frees its shared memory even after a kill. */
+    private static final List<String> OWN_IPC = List.of("unshare", "--map-root-user", "--ipc");
 
     private final int port;
     private final Path failoverMark;
@@ -53,10 +57,21 @@ public final class Pgpool implements AutoCloseable {
                         server.username(),
                         failoverMark,
                         String.join("\n", settings)));
-        List<String> command =
-                List.of(EXECUTABLE.command(), "-n", "-f", file.toString(), "-F", administrators.toString());
+        List<String> command = new ArrayList<>(allowsNamespaces() ? OWN_IPC : List.of());
+        command.addAll(List.of(EXECUTABLE.command(), "-n", "-f", file.toString(), "-F", administrators.toString()));
         process = new ServerProcess(port, directory, command, Map.of());
         main = ProcessHandle.of(process.pid());
+    }
+
+    /** Containers often forbid namespaces, and only Linux has them. */
+    static boolean allowsNamespaces() {
+        List<String> probe = new ArrayList<>(OWN_IPC);
+        probe.add("true");
+        try {
+            return new ProcessBuilder(probe).start().onExit().join().exitValue() == 0;
+        } catch (IOException noProgram) {
+            return false;
+        }
     }
 
     /** {@return the reason why Pgpool-II is unavailable, or empty if it is available} */
@@ -85,6 +100,10 @@ public final class Pgpool implements AutoCloseable {
         return port;
     }
 
+    ServerProcess process() {
+        return process;
+    }
+
     /** {@return whether it has taken the server for dead, and has run its {@code failover_command}} */
     public boolean hasFailedOver() {
         return Files.exists(failoverMark);
@@ -100,7 +119,7 @@ public final class Pgpool implements AutoCloseable {
         }
     }
 
-    /** Only an orderly shutdown frees its shared memory and its semaphores, which would outlive a killed process. */
+    /** Without a namespace, only an orderly shutdown frees its shared memory and its semaphores. */
     private void shutDown(ProcessHandle running) {
         process.signal("INT");
         running.onExit().completeOnTimeout(running, 10, TimeUnit.SECONDS).join();
