@@ -44,6 +44,8 @@ record EmbeddedMySql(int port, ServerProcess process) {
                 "--performance-schema=OFF",
                 "--sync-binlog=0",
                 "--max-connections=400",
+                // by default the server drops a client that needs ten seconds to log in, as on a busy machine
+                "--connect-timeout=120",
                 "--innodb-buffer-pool-load-at-startup=OFF",
                 installation.flavour() == MySqlFlavour.MYSQL ? "--mysqlx=OFF" : "--character-set-server=utf8mb4"));
         command.addAll(options);

@@ -55,9 +55,11 @@ public final class MongoServer implements AutoCloseable {
     private MongoServer delayed() {
         String proxy = ReplyDelay.before(
                 new ConnectionString(connectionString).getHosts().get(0));
-        // by default the driver opens two connections at a time, and each takes several delayed replies
+        // A new connection takes several delayed replies, so the driver opens many at a time, and keeps them.
         return new MongoServer(
-                "mongodb://" + proxy + "/?directConnection=true&maxConnecting=100", ReplyDelay.describe(kind), close);
+                "mongodb://" + proxy + "/?directConnection=true&maxConnecting=100&maxLifeTimeMS=0",
+                ReplyDelay.describe(kind),
+                close);
     }
 
     /** {@return a new dedicated server on a free loopback port} It stops when it is closed. */

@@ -3,6 +3,7 @@ package io.reactivelock.fencing.dynamodb;
 import static io.reactivelock.fencing.RecordGuardContract.PATIENCE;
 
 import java.net.URI;
+import java.time.Duration;
 import java.util.function.Consumer;
 import reactor.core.publisher.Mono;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -26,7 +27,7 @@ final class DynamoTable {
 
     static DynamoDbAsyncClient client(URI endpoint, Consumer<ClientOverrideConfiguration.Builder> settings) {
         return DynamoDbAsyncClient.builder()
-                .httpClientBuilder(AwsCrtAsyncHttpClient.builder())
+                .httpClientBuilder(AwsCrtAsyncHttpClient.builder().connectionAcquisitionTimeout(Duration.ofMinutes(2)))
                 .endpointOverride(endpoint)
                 .overrideConfiguration(settings)
                 .region(Region.EU_CENTRAL_1)

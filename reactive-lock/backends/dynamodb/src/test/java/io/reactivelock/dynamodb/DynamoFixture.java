@@ -4,6 +4,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.testservers.OptionalServer;
+import io.reactivelock.testservers.ReplyDelay;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +45,11 @@ final class DynamoFixture {
                 .endpointOverride(endpoint)
                 .region(Region.EU_CENTRAL_1)
                 .credentialsProvider(credentials)
-                .httpClientBuilder(AwsCrtAsyncHttpClient.builder().maxConcurrency(64))
+                // concurrent tests share these connections, and queue for them when replies are slow
+                .httpClientBuilder(AwsCrtAsyncHttpClient.builder()
+                        .maxConcurrency(ReplyDelay.rounds(64, 256))
+                        .connectionTimeout(PATIENCE)
+                        .connectionAcquisitionTimeout(PATIENCE))
                 .overrideConfiguration(
                         it -> it.apiCallAttemptTimeout(attemptTimeout).executionInterceptors(List.of(interceptors)))
                 .build();
@@ -63,8 +68,8 @@ final class DynamoFixture {
                                 .keyType(KeyType.HASH)
                                 .build())
                         .billingMode(BillingMode.PAY_PER_REQUEST)))
-                .then(Mono.fromFuture(() -> client.waiter().waitUntilTableExists(it -> it.tableName(TABLE))))
                 .onErrorResume(ResourceInUseException.class, e -> Mono.empty())
+                .then(Mono.fromFuture(() -> client.waiter().waitUntilTableExists(it -> it.tableName(TABLE))))
                 .block(PATIENCE);
         return client;
     }
