@@ -51,7 +51,7 @@ class BlobDirectoryTest {
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);
 
     private static final HttpPipelinePolicy NO_FAULT = (call, next) -> next.process();
-    private static final Duration LEASE = Duration.ofMinutes(1);
+    private static final Duration LEASE = LastingLeases.TIME;
     private static final String NAME = "job";
 
     private final String containerName = UUID.randomUUID().toString();
@@ -200,6 +200,7 @@ class BlobDirectoryTest {
         return new BlobServiceClientBuilder()
                 .connectionString(AZURITE.address())
                 .retryOptions(new RequestRetryOptions(RetryPolicyType.FIXED, 24, (Integer) null, 100L, 100L, null))
+                .addPolicy(new LastingLeases())
                 .addPolicy(fault)
                 .buildAsyncClient()
                 .getBlobContainerAsyncClient(containerName);
