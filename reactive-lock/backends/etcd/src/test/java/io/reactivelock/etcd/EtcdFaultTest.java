@@ -56,6 +56,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
 @Tag("full")
@@ -117,6 +118,8 @@ class EtcdFaultTest implements NetworkFaultContract {
         EtcdLockBackend cutOff = EtcdLockBackend.create(
                         List.of(ClientInterceptors.intercept(fixture.newChannel(), calls)))
                 .replyTimeout(PATIENCE);
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        cutOff.start(time);
         AcquireCommand command = new AcquireCommand(name(), holder(), Duration.ofHours(1), 0, 1);
         calls.holdNext(1);
 
@@ -129,11 +132,13 @@ class EtcdFaultTest implements NetworkFaultContract {
                         e -> assertThat(((LockBackendException) e).kind()).isEqualTo(Kind.UNKNOWN))
                 .verify(PATIENCE);
 
-        // only etcd's lease ends such a grant, so the test checks its length and then ends it
+        // Only etcd's lease ends such a grant. It has the right length, and the backend never starts it again.
+        time.advanceTimeBy(command.leaseTime().multipliedBy(2));
+        cutOff.ping().then(cutOff.close()).block(PATIENCE);
+        assertThat(calls.keepAlives).hasValue(0);
         assertThat(fixture.leaseSeconds(command.name())).isEqualTo(EtcdLease.seconds(command.leaseTime()));
         fixture.endLease(command.name());
         await("the lock is free", () -> fixture.stored(command.name()).isEmpty());
-        cutOff.close().block(PATIENCE);
     }
 
     @Test

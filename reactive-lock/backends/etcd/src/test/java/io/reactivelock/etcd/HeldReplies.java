@@ -17,9 +17,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Records the transactions on a channel, and holds back the replies to some of them. */
+/** Records the transactions and keep-alives on a channel, and holds back the replies to some transactions. */
 final class HeldReplies implements ClientInterceptor {
     final List<TxnRequest> sent = new CopyOnWriteArrayList<>();
+    final AtomicInteger keepAlives = new AtomicInteger();
     final AtomicInteger cancelled = new AtomicInteger();
     private final AtomicReference<CompletableFuture<Void>> rejection = new AtomicReference<>();
     private final AtomicInteger toHold = new AtomicInteger();
@@ -73,6 +74,9 @@ final class HeldReplies implements ClientInterceptor {
 
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        if ("LeaseKeepAlive".equals(method.getBareMethodName())) {
+            keepAlives.incrementAndGet();
+        }
         boolean isTransaction = "Txn".equals(method.getBareMethodName());
         CompletableFuture<Void> rejected = isTransaction ? rejection.getAndSet(null) : null;
         if (rejected != null) {

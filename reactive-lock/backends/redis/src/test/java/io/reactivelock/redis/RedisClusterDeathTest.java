@@ -23,6 +23,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.testservers.RedisCluster;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
@@ -32,32 +33,41 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** On a Cluster: a master dies. */
 @Tag("long")
 class RedisClusterDeathTest {
+    private static final Duration LEASE = Duration.ofMinutes(10);
+    private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
+
     @Test
     @DisplayName(
             "B6, B7: a dead master's leases end in time with documented errors, and other renewals are not delayed")
     void aDeadMastersLeasesEndInTimeWithoutAReplica() {
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
         try (RedisCluster cluster = RedisCluster.start();
-                Locks locks = new Locks(cluster)) {
-            List<Lease> doomed = locks.acquire(namesOn(0), PATIENCE);
-            List<Lease> others = locks.acquire(
-                    Stream.concat(namesOn(1).stream(), namesOn(2).stream()).toList(), PATIENCE);
+                Locks locks = new Locks(cluster);
+                Locks stepped = new Locks(cluster, LockClientOptions.defaults().scheduler(time))) {
+            locks.client.connect().block(PATIENCE);
+            List<Lease> doomed = stepped.acquire(namesOn(0), RedisClusterDeathTest::renewedRarely);
+            List<Lease> others = stepped.acquire(
+                    Stream.concat(namesOn(1).stream(), namesOn(2).stream()).toList(),
+                    RedisClusterDeathTest::renewedRarely);
+            Duration validity = doomed.get(0).remaining();
 
             cluster.kill(0);
 
-            // the others are renewed again and again while the dead master's renewals fail
-            for (int round = 0; round < 3; round++) {
-                get(Flux.fromIterable(others).flatMap(RenewalProbe::next).then(Mono.just(true)));
+            // The client's time stands still in each round, so no timeout can free a renewal that waits for the dead.
+            Duration left = validity;
+            for (; left.compareTo(RENEWAL_INTERVAL) > 0; left = left.minus(RENEWAL_INTERVAL)) {
+                time.advanceTimeBy(RENEWAL_INTERVAL);
+                await("the others are renewed", () -> others.stream()
+                        .allMatch(lease -> lease.remaining().compareTo(validity.minus(RENEWAL_INTERVAL)) > 0));
             }
+            time.advanceTimeBy(left.minusMillis(1));
             assertThat(doomed).allMatch(Lease::isValid);
-            // a shorter lease time counts at once, without the server
-            assertThat(get(Flux.fromIterable(doomed)
-                            .flatMap(lease -> lease.renewFor(Duration.ofSeconds(1)))
-                            .collectList()))
-                    .containsOnly(false);
+            time.advanceTimeBy(Duration.ofMillis(1));
             for (Lease lease : doomed) {
                 assertThat(get(lease.lost()).reason()).isEqualTo(Reason.EXPIRED);
             }
@@ -70,6 +80,8 @@ class RedisClusterDeathTest {
                     })
                     .verify(Duration.ofMinutes(2));
             locks.releaseAndAcquireAgain(others);
+            stepped.client.close().subscribe();
+            time.advanceTimeBy(LEASE); // the dead master confirms no release
         }
     }
 
@@ -148,6 +160,10 @@ class RedisClusterDeathTest {
         return LockRequest.of(name).renewalInterval(Duration.ofMillis(200)).waitTime(PATIENCE);
     }
 
+    private static LockRequest renewedRarely(String name) {
+        return request(name).leaseTime(LEASE).renewalInterval(RENEWAL_INTERVAL);
+    }
+
     /** Assumes that no slot has moved. */
     private static List<String> namesOn(int node) {
         return IntStream.iterate(0, i -> i + 1)
@@ -162,8 +178,12 @@ class RedisClusterDeathTest {
         private final RedisClusterClient redis;
         private final LockClient client;
 
-        @SuppressWarnings("deprecation") // all triggers are on in Lettuce 7, and none in Lettuce 6
         Locks(RedisCluster cluster) {
+            this(cluster, LockClientOptions.defaults());
+        }
+
+        @SuppressWarnings("deprecation") // all triggers are on in Lettuce 7, and none in Lettuce 6
+        Locks(RedisCluster cluster, LockClientOptions options) {
             redis = RedisClusterClient.create(cluster.uri(1));
             redis.setOptions(ClusterClientOptions.builder()
                     .topologyRefreshOptions(ClusterTopologyRefreshOptions.builder()
@@ -173,13 +193,15 @@ class RedisClusterDeathTest {
                     .build());
             client = LockClient.create(
                     RedisLockBackend.create(redis),
-                    LockClientOptions.defaults().disposeTimeout(Duration.ofMillis(200)));
+                    options.disposeTimeout(Duration.ofMillis(200)));
         }
 
         List<Lease> acquire(List<String> names, Duration leaseTime) {
-            return names.stream()
-                    .map(name -> get(client.acquire(request(name).leaseTime(leaseTime))))
-                    .toList();
+            return acquire(names, name -> request(name).leaseTime(leaseTime));
+        }
+
+        List<Lease> acquire(List<String> names, Function<String, LockRequest> request) {
+            return names.stream().map(name -> get(client.acquire(request.apply(name)))).toList();
         }
 
         void releaseAndAcquireAgain(List<Lease> leases) {

@@ -18,6 +18,7 @@ import io.lettuce.core.protocol.CommandType;
 import io.reactivelock.Holder;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientDisposedException;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
@@ -28,12 +29,12 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.testservers.RedisCluster;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -49,7 +50,6 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
-import reactor.util.function.Tuple2;
 
 /** On a Cluster: a client has so many waiters that the first of each queue is quiet. */
 @Tag("full")
@@ -107,67 +107,46 @@ class RedisClusterWaitersTest {
         holding.close().then(waiting.close()).block(PATIENCE);
     }
 
+    /** The waiters' time is virtual, and moves only when each reply and each notice has arrived. */
     @Test
     @Tag("nightly")
-    @DisplayName("F12: idle waiters on all nodes cost at most 100 calls per second, over more than a lease time")
+    @DisplayName("F12: idle waiters on all nodes cost at most 100 calls per check interval, over more than a lease time")
     void costsFewCalls() {
-        AtomicInteger stalls = countStalls();
-        List<Renewal> leases = IntStream.range(0, 1_000)
-                .mapToObj(i -> new Renewal("idle" + i, owner, Duration.ofSeconds(4)))
-                .toList();
-        long slots = leases.stream()
-                .map(lease -> SlotHash.getSlot(lease.name()))
-                .distinct()
-                .count();
-        LockClient locks = LockClient.create(RedisLockBackend.create(client).keyPrefix(prefix));
-        locks.connect().block(PATIENCE);
-        get(Flux.fromIterable(leases)
-                .flatMap(lease -> holding.tryAcquire(command(lease.name(), owner, lease.leaseTime())))
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        SteppedClusterQueue queue = new SteppedClusterQueue(client, prefix, time);
+        LockClient locks = LockClient.create(
+                queue.backend(), LockClientOptions.defaults().scheduler(time).backOff(CHECK, RARELY));
+        Duration leaseTime = RARELY.multipliedBy(4);
+        List<String> names = IntStream.range(0, 1_000).mapToObj(i -> "idle" + i).toList();
+        get(Flux.fromIterable(names)
+                .flatMap(name -> holding.tryAcquire(command(name, owner, leaseTime)))
                 .count());
-        leases.forEach(lease -> locks.acquire(LockRequest.of(lease.name()).waitTime(LONG))
+        names.forEach(name -> locks.acquire(LockRequest.of(name).leaseTime(LONG).waitTime(Duration.ofDays(1)))
                 .onErrorComplete(LockClientDisposedException.class)
                 .subscribe());
+        queue.awaitWaiters(names.size());
 
-        renewEachSecond(leases, 3, stalls); // a waiter is quiet from its second attempt
-        long before = scriptCalls();
-        long begun = System.nanoTime();
-        long renewed = renewEachSecond(leases, 5, stalls);
-        long calls = scriptCalls() - before - 5 * slots;
-
-        long millis = Duration.ofNanos(System.nanoTime() - begun).toMillis();
+        List<Long> calls = new ArrayList<>();
+        for (int round = 1; round <= 8; round++) {
+            long before = scriptCalls();
+            time.advanceTimeBy(RARELY);
+            queue.awaitReplies();
+            calls.add(scriptCalls() - before);
+            // The server's clock has hardly moved, so the lease time also covers the virtual time that has passed.
+            Duration renewed = leaseTime.plus(RARELY.multipliedBy(round));
+            queue.awaitNoticesOf(() -> assertThat(get(holding.renew(names.stream()
+                                    .map(name -> new Renewal(name, owner, renewed))
+                                    .toList())
+                            .collectList()))
+                    .hasSameSizeAs(names)
+                    .hasOnlyElementsOfType(RenewalResult.Renewed.class));
+        }
         locks.close().block(PATIENCE);
 
-        // After a stall, each waiter rightly asks again, twice until it is quiet, and each lease may have ended.
-        assertThat(calls)
-                .as("after %s stalls", stalls)
-                .isLessThanOrEqualTo(millis / 10 + 2L * leases.size() * stalls.get());
-        assertThat(renewed == 5L * leases.size() || stalls.get() > 0)
-                .as("all leases were renewed")
-                .isTrue();
-    }
-
-    /** Counts how often the nodes or this JVM have paused for so long that a heartbeat could be missed. */
-    private AtomicInteger countStalls() {
-        AtomicInteger stalls = new AtomicInteger();
-        running.add(Mono.delay(Duration.ofMillis(20), Schedulers.boundedElastic())
-                .doOnNext(tick -> nodes.forEach(RedisCommands::ping))
-                .elapsed()
-                .repeat()
-                .filter(round -> round.getT1() > CHECK.toMillis() / 4)
-                .subscribe(round -> stalls.incrementAndGet()));
-        return stalls;
-    }
-
-    private long renewEachSecond(List<Renewal> leases, int seconds, AtomicInteger stalls) {
-        return get(Flux.range(0, seconds)
-                .concatMap(second -> holding.renew(leases)
-                        .collectList()
-                        .elapsed()
-                        .doOnNext(round -> stalls.addAndGet(round.getT1() > CHECK.toMillis() ? 1 : 0))
-                        .flatMapIterable(Tuple2::getT2)
-                        .mergeWith(Mono.delay(CHECK).then(Mono.empty())))
-                .filter(RenewalResult.Renewed.class::isInstance)
-                .count());
+        // a waiter is quiet from its second attempt
+        assertThat(calls.subList(3, 8).stream().mapToLong(Long::longValue).sum())
+                .as("the calls of the last five rounds in %s", calls)
+                .isLessThanOrEqualTo(500);
     }
 
     private static long scriptCalls() {
