@@ -10,7 +10,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.RedisServer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -39,11 +42,15 @@ import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("A LeaseLockRegistry that also takes the lock of Spring's registry")
 @SuppressWarnings("LockNotBeforeTry") // the tests call lock and unlock as separate steps
 @Tag("full")
 class RolloutTest {
+    /** A time to live that a test sets when its preparation is over. */
+    private static final Duration SHORT = Duration.ofSeconds(1);
+
     private static Servers servers;
     private static LettuceConnectionFactory redis;
     private static LockClient locks;
@@ -186,7 +193,7 @@ class RolloutTest {
     @DisplayName("survives a failed renewal of the old lock")
     void survivesAFailedRenewalOfTheOldLock() {
         AtomicInteger renewals = new AtomicInteger();
-        Lock lock = withRenewal(template, () -> {
+        Lock lock = withRenewal(locks, ttl -> {
                     if (renewals.incrementAndGet() == 1) {
                         throw new DataAccessResourceFailureException("connection reset");
                     }
@@ -200,35 +207,58 @@ class RolloutTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("counts the old lock as lost when its renewal hangs for the time to live")
     void losesTheOldLockIfItsRenewalHangs() {
         Semaphore reply = new Semaphore(0);
-        LeaseLockRegistry registry =
-                withRenewal(template.leaseTime(Duration.ofSeconds(5)), reply::acquireUninterruptibly);
+        LockClient timeless = clientOn(VirtualTimeScheduler.create());
+        LeaseLockRegistry registry = withRenewal(timeless, ttl -> {
+            if (ttl.equals(SHORT)) {
+                reply.acquireUninterruptibly();
+            }
+        });
         Lock lock = registry.obtain("key");
         lock.lock();
-        until(() -> isLost(registry, Duration.ofSeconds(5)));
+        Lease lease = registry.lease("key");
+
+        until(() -> isLost(registry, SHORT));
+
+        assertThat(lease.isValid()).as("only the old lock is lost").isTrue();
         reply.release(1_000);
         assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
+        timeless.close().block(PATIENCE);
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("lets the old lock expire after maxHold, although the thread hangs")
-    void letsTheOldLockExpireAfterMaxHold() throws Exception {
-        Lock hung = LeaseLockRegistry.create(
-                        locks, template.leaseTime(Duration.ofSeconds(5)).maxHold(Duration.ofSeconds(3)))
+    void letsTheOldLockExpireAfterMaxHold() {
+        Duration maxHold = Duration.ofSeconds(3);
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        LockClient client = clientOn(time);
+        Lock hung = LeaseLockRegistry.create(client, template.maxHold(maxHold))
                 .alsoLock(oldRegistry(Old.REDIS))
                 .obtain("key");
-        Lock old = oldRegistry(Old.REDIS).obtain("key");
-        // The first connection to Redis can take longer than maxHold on a busy machine.
-        old.lock();
-        old.unlock();
         hung.lock();
-        assertThat(old.tryLock(2, MINUTES)).isTrue();
+        shortenOldLock(Old.REDIS);
+        until(() -> oldLockLastsOverAMinute(Old.REDIS));
+
+        time.advanceTimeBy(maxHold);
+
+        // A last renewal may be on its way. Further ones would keep restoring the time to live.
+        StringRedisTemplate keys = new StringRedisTemplate(redis);
+        until(() -> {
+            if (oldLockLastsOverAMinute(Old.REDIS)) {
+                keys.expire(prefix + ":key", SHORT);
+            }
+            return !keys.hasKey(prefix + ":key");
+        });
         assertThatThrownBy(hung::unlock).isInstanceOf(ConcurrentModificationException.class);
-        old.unlock();
+        client.close().block(PATIENCE);
+    }
+
+    /** Returns a client whose leases age only when the test moves the time. The old lock stays in real time. */
+    private static LockClient clientOn(VirtualTimeScheduler time) {
+        return LockClient.create(
+                InMemoryLockBackend.create(time), LockClientOptions.defaults().scheduler(time));
     }
 
     private static boolean isLost(LeaseLockRegistry registry, Duration ttl) {
@@ -244,11 +274,11 @@ class RolloutTest {
         return LeaseLockRegistry.create(locks, template).alsoLock(oldRegistry(kind));
     }
 
-    private LeaseLockRegistry withRenewal(LockRequest options, Runnable beforeRenewal) {
-        return LeaseLockRegistry.create(locks, options).alsoLock(new JdbcLockRegistry(repository()) {
+    private LeaseLockRegistry withRenewal(LockClient client, Consumer<Duration> beforeRenewal) {
+        return LeaseLockRegistry.create(client, template).alsoLock(new JdbcLockRegistry(repository()) {
             @Override
             public void renewLock(Object key, Duration ttl) {
-                beforeRenewal.run();
+                beforeRenewal.accept(ttl);
                 super.renewLock(key, ttl);
             }
         });

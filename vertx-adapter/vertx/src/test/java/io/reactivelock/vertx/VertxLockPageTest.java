@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.operate.page.PageRequest;
 import io.reactivelock.operate.page.PageViewer;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -26,26 +28,25 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("The web page on Vert.x")
 class VertxLockPageTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration STEP = Duration.ofMillis(200);
     private static final PageViewer ANN = PageViewer.readOnly().revokingAs("ann");
 
     private final Vertx vertx = Vertx.vertx();
     private final HttpClient http = vertx.createHttpClient();
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
-    private final InMemoryLockBackend backend = InMemoryLockBackend.create();
-    private final LockClient locks = LockClient.create(backend);
+    private final InMemoryLockBackend backend = InMemoryLockBackend.create(time);
+    private final LockClient locks = LockClient.create(backend, LockClientOptions.defaults().scheduler(time));
     private final LockOperations operations = LockOperations.create(backend).scheduler(time);
     private final VertxLockPage page = VertxLockPage.create(vertx, LockPage.create(operations, "memory"));
     private final Lease lease =
@@ -54,6 +55,7 @@ class VertxLockPageTest {
     /** Counts the names that the page has rendered for the route /counted. */
     private final AtomicInteger rendered = new AtomicInteger();
 
+    private final Promise<Context> arrived = Promise.promise();
     private final Promise<Void> left = Promise.promise();
 
     private int port;
@@ -72,6 +74,7 @@ class VertxLockPageTest {
         router.route("/counted").handler(route -> {
             route.request().connection().closeHandler(left::tryComplete);
             page.handle(route.request(), ANN.masked(name -> rendered.incrementAndGet() < 0));
+            arrived.complete(vertx.getOrCreateContext());
         });
         router.route()
                 .handler(route -> page.handle(route.request(), ANN, route.body().buffer()));
@@ -151,21 +154,29 @@ class VertxLockPageTest {
                                     }
                                 })))
                 .onFailure(seen::tryFail);
-        tickUntil(() -> rendered.get() > 0 || seen.future().isComplete());
+        pass(Duration.ofSeconds(5));
         HttpClientResponse response = await(seen.future());
+        assertThat(rendered).as("several updates").hasValueGreaterThan(1);
         assertThat(response.getHeader("Content-Type")).isEqualTo("text/event-stream");
 
         await(response.request().connection().close());
         await(left.future());
-        AtomicInteger quietTicks = new AtomicInteger();
-        tickUntil(() -> quietTicks.updateAndGet(ticks -> rendered.getAndSet(0) == 0 ? ticks + 1 : 0) > 20);
-        assertThat(time.now(TimeUnit.SECONDS)).as("before the stream's own end").isLessThan(300);
+        pass(Duration.ofSeconds(5));
+        rendered.set(0);
+        pass(Duration.ofSeconds(10));
+        assertThat(rendered).hasValue(0);
     }
 
-    private void tickUntil(BooleanSupplier condition) {
-        Mono.delay(Duration.ofMillis(10))
-                .doOnNext(tick -> time.advanceTimeBy(Duration.ofMillis(200)))
-                .repeat(() -> !condition.getAsBoolean())
-                .blockLast(PATIENCE);
+    /** Moves the time in step with the server's event loop, so that the machine's speed changes no count. */
+    private void pass(Duration span) throws TimeoutException {
+        Context server = await(arrived.future());
+        for (long step = 0; step < span.dividedBy(STEP); step++) {
+            Promise<Void> passed = Promise.promise();
+            server.runOnContext(now -> {
+                time.advanceTimeBy(STEP);
+                passed.complete();
+            });
+            await(passed.future());
+        }
     }
 }

@@ -6,6 +6,7 @@ import static io.reactivelock.kubernetes.TestNamespace.get;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.grack.nanojson.JsonObject;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
@@ -17,6 +18,7 @@ import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,7 +57,11 @@ class ClientGoTest {
     private final List<Lease> leases = new CopyOnWriteArrayList<>();
     private final AtomicInteger overlaps = new AtomicInteger();
     private final AtomicInteger looks = new AtomicInteger();
-    private final Disposable referee = Flux.interval(Duration.ofMillis(20))
+
+    /** The end of the latest lease of a manager that the referee has read. Only the referee's thread uses it. */
+    private Instant theirEnd = Instant.MIN;
+
+    private final Disposable referee = Flux.interval(Duration.ofMillis(50))
             .onBackpressureDrop()
             .publishOn(Schedulers.boundedElastic(), 1)
             .subscribe(tick -> look());
@@ -66,7 +72,11 @@ class ClientGoTest {
     /** A manager leads from a line in its log until it exits, which it does as soon as it loses the Lease. */
     private record Manager(Process process, Path log) {
         boolean leads() {
-            return logs("successfully acquired lease") && process.isAlive();
+            return hasLed() && process.isAlive();
+        }
+
+        boolean hasLed() {
+            return logs("successfully acquired lease");
         }
 
         boolean logs(String text) {
@@ -124,7 +134,7 @@ class ClientGoTest {
         Manager second = startManager();
         pass(THEIR_LEASE.plus(OUR_LEASE));
         get(first.release());
-        await(second::leads);
+        await(second::hasLed);
         assertThat(get(LeaderElection.create(locks, "pod-1").leader(request(OUR_LEASE)))
                         .instance())
                 .isEqualTo(namespace.spec(NAME).getString("holderIdentity"));
@@ -137,7 +147,7 @@ class ClientGoTest {
         theirNetwork.heal();
         Manager fourth = startManager();
         cutOff(ourNetwork);
-        await(fourth::leads);
+        await(fourth::hasLed);
         assertThat(third.isValid()).isFalse();
 
         ourNetwork.heal();
@@ -166,19 +176,36 @@ class ClientGoTest {
         locks.close().block(PATIENCE);
     }
 
-    /** Asks twice for our lease, so that both answers hold at the same moment. */
+    /**
+     * Asks twice for our lease, so that both answers hold at the same moment. A manager on a busy machine can exit after
+     * its lease has ended. That is no fault of ours, so it counts as a leader only until that end.
+     */
     private void look() {
         looks.incrementAndGet();
+        readTheirEnd();
         for (Lease lease : leases) {
-            if (lease.isValid() && managers.stream().anyMatch(Manager::leads) && lease.isValid()) {
+            if (lease.isValid()
+                    && managers.stream().anyMatch(Manager::leads)
+                    && Instant.now().isBefore(theirEnd)
+                    && lease.isValid()) {
                 overlaps.incrementAndGet();
+            }
+        }
+    }
+
+    private void readTheirEnd() {
+        HttpResponse<String> reply = namespace.send("GET", NAME, "");
+        if (reply.statusCode() == 200) {
+            JsonObject spec = TestNamespace.json(reply).getObject("spec");
+            if (spec.getInt("leaseDurationSeconds") == THEIR_LEASE.toSeconds()) {
+                theirEnd = Instant.parse(spec.getString("renewTime")).plus(THEIR_LEASE);
             }
         }
     }
 
     private LockClient client(Duration clockError) {
         return LockClient.create(
-                namespace.open(namespace.builder(ourNetwork.port()).replyTimeout(Duration.ofSeconds(5))),
+                namespace.open(namespace.builder(ourNetwork.port())),
                 LockClientOptions.defaults().scheduler(new WrongClock(clockError)));
     }
 

@@ -45,6 +45,9 @@ class MongoFaultTest implements KilledClientContract {
     /** Cuts inside each message but not at every byte, because the driver waits half a second after each cut. */
     private static final int STEP = 251;
 
+    /** Only for calls that must time out. */
+    private static final Duration SHORT = Duration.ofMillis(500);
+
     private MongoFixture fixture;
     private TcpProxy proxy;
     private MongoLockBackend backend;
@@ -57,7 +60,7 @@ class MongoFaultTest implements KilledClientContract {
                 .get(0)
                 .split(":", -1);
         proxy = TcpProxy.to(address[0], Integer.parseInt(address[1]));
-        backend = connect();
+        backend = connect(PATIENCE, PATIENCE);
         acquireOnce();
     }
 
@@ -76,9 +79,13 @@ class MongoFaultTest implements KilledClientContract {
         return fixture.backend;
     }
 
-    private MongoLockBackend connect() {
+    /** Connections do not age, because a fault that is meant for a call would hit the login of their replacement. */
+    private MongoLockBackend connect(Duration replyTimeout, Duration selectionTimeout) {
         return MongoLockBackend.create("mongodb://" + proxy.host() + ":" + proxy.port()
-                + "/?directConnection=true&socketTimeoutMS=500&serverSelectionTimeoutMS=500&heartbeatFrequencyMS=500");
+                + "/?directConnection=true&heartbeatFrequencyMS=500&maxLifeTimeMS=0"
+                + "&connectTimeoutMS=" + PATIENCE.toMillis()
+                + "&socketTimeoutMS=" + replyTimeout.toMillis()
+                + "&serverSelectionTimeoutMS=" + selectionTimeout.toMillis());
     }
 
     @Test
@@ -86,7 +93,9 @@ class MongoFaultTest implements KilledClientContract {
     @Timeout(3_600)
     @DisplayName("B1, D1: despite network faults, no two clients hold a lock at once, and tokens rise")
     void excludesInAStorm() {
-        new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(10)).expectExclusion(this::connect, proxy::disturb);
+        // the calls must time out within a fault of the storm
+        new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(10))
+                .expectExclusion(() -> connect(SHORT, SHORT), proxy::disturb);
     }
 
     @AfterEach
@@ -177,19 +186,27 @@ class MongoFaultTest implements KilledClientContract {
     }
 
     @Test
-    @DisplayName("A4: a missing reply is unknown, an unreachable server is transient, and neither hangs")
-    void classifiesAMissingReplyAndAnUnreachableServer() {
-        String name = name();
+    @DisplayName("A4: a call without a reply ends with an unknown outcome")
+    void reportsAMissingReplyAsUnknown() {
+        // The driver's monitor is patient, so the server stays selected.
+        MongoLockBackend impatient = connect(SHORT, PATIENCE);
+        get(untilAnswered(impatient.ping().thenReturn(true)));
         proxy.swallowReplies();
-        assertKind(Kind.UNKNOWN, backend.tryAcquire(command(name, holder())));
+
+        assertKind(Kind.UNKNOWN, impatient.tryAcquire(command(name(), holder())));
+
+        impatient.close().block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("A4: a call to an unreachable server ends with a transient error")
+    void reportsAnUnreachableServerAsTransient() {
         proxy.refuse();
-        proxy.cut(Cut.RESET);
-        Mono<?> attempt = backend.tryAcquire(command(name, holder()));
-        get(Mono.defer(() -> attempt)
-                .map(result -> false)
-                .onErrorResume(LockBackendException.class, e -> Mono.just(e.kind() == Kind.TRANSIENT))
-                .filter(seen -> seen)
-                .repeatWhenEmpty(Flux::hide));
+        MongoLockBackend impatient = connect(PATIENCE, SHORT);
+
+        assertKind(Kind.TRANSIENT, impatient.tryAcquire(command(name(), holder())));
+
+        impatient.close().block(PATIENCE);
     }
 
     private static void assertKind(Kind kind, Mono<?> call) {

@@ -18,7 +18,7 @@ import reactor.core.publisher.Mono;
 /** A backend, and a client to inspect the stored documents. */
 final class MongoFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
-    static final Duration LEASE = Duration.ofSeconds(30);
+    static final Duration LEASE = Duration.ofMinutes(10);
 
     final MongoServer server = MongoServer.shared();
     final MongoLockBackend backend = otherBackend();

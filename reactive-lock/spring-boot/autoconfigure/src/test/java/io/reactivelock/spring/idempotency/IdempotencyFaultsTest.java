@@ -9,13 +9,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.Result;
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.spring.idempotency.RunningTill.Order;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -31,6 +32,7 @@ import reactor.core.publisher.Mono;
 
 @DisplayName("Idempotent requests with faults on PostgreSQL")
 @Tag("nightly")
+@ChangesJvm("Reactor's parallel scheduler")
 class IdempotencyFaultsTest {
     private static String url;
 
@@ -66,30 +68,27 @@ class IdempotencyFaultsTest {
                 .block(PATIENCE);
     }
 
-    /** Sends the order to another instance. A loaded machine can reach the time limit before the step under test. */
-    private static HttpResponse<String> sendUntil(CompletableFuture<?> reached, RunningTill other, Order order) {
-        return Mono.fromFuture(() -> order.start(order.requestTo(other)))
-                .repeat(() -> !reached.isDone())
-                .blockLast(PATIENCE);
-    }
-
     @Test
     @DisplayName(
             "R8: the time limit stops a running statement and an endless body, and rolls back a statement that crosses it")
     void stopsARequestAtTheTimeLimit() throws IOException {
-        try (RunningTill hasty = new RunningTill(Till.class, url, "reactive-lock.idempotency.time-limit=1s")) {
+        try (HeldTimers timeLimit = new HeldTimers(Duration.ofMinutes(7));
+                RunningTill hasty = new RunningTill(Till.class, url, "reactive-lock.idempotency.time-limit=7m")) {
             Order sleeping = healthy.order();
-            CompletableFuture<Void> asleep = new CompletableFuture<>();
             sleeping.handle(exchange -> hasty.sales
                     .add(sleeping.id)
-                    .then(hasty.sql.sql("SELECT pg_sleep(3600)").then().doOnSubscribe(s -> asleep.complete(null))));
-            assertThat(sendUntil(asleep, hasty, sleeping).body()).contains("not complete within 1s");
+                    .then(hasty.sql.sql("SELECT pg_sleep(3600)").then()));
+            var asleep = sleeping.start(sleeping.requestTo(hasty));
+            await(() -> exists("pg_stat_activity WHERE wait_event = 'PgSleep' AND query LIKE '%pg_sleep(3600)%'"));
+            timeLimit.expire();
+            assertThat(asleep.join().body()).contains("not complete within 7m");
             assertRunsAgain(sleeping);
 
             try (Socket endless = new Socket("localhost", hasty.port())) {
                 String head = "POST /listed/1 HTTP/1.1\r\nHost: a\r\nIdempotency-Key: k\r\nContent-Length: 9\r\n\r\n1";
                 endless.setSoTimeout((int) PATIENCE.toMillis());
                 endless.getOutputStream().write(head.getBytes(UTF_8));
+                timeLimit.expire();
                 assertThat(endless.getInputStream().readNBytes(12))
                         .asString(UTF_8)
                         .isEqualTo("HTTP/1.1 408");
@@ -110,9 +109,12 @@ class IdempotencyFaultsTest {
             crossing.handle(exchange -> TransactionContract.watch(outcomes, Mono.empty())
                     .then(hasty.sql.sql("SELECT 1").then())
                     .then(late.doOnCancel(() -> stopped.complete(null))));
-            assertThat(sendUntil(leaving, hasty, crossing).statusCode()).isEqualTo(503);
+            var crossed = crossing.start(crossing.requestTo(hasty));
+            await(leaving::isDone);
+            timeLimit.expire();
+            assertThat(crossed.join().statusCode()).isEqualTo(503);
             assertRunsAgain(crossing);
-            assertThat(outcomes).containsOnly(TransactionSynchronization.STATUS_ROLLED_BACK);
+            assertThat(outcomes).containsExactly(TransactionSynchronization.STATUS_ROLLED_BACK);
         }
     }
 
@@ -125,8 +127,10 @@ class IdempotencyFaultsTest {
     @Test
     @DisplayName("R1: the server frees the key of an instance that has fallen silent, and its work never commits")
     void freesTheKeyOfASilentInstance() {
-        try (TcpProxy proxy = TcpProxy.to(server.host(), server.port());
-                RunningTill silent = behind(proxy, "reactive-lock.idempotency.time-limit=1s")) {
+        // The time limit sets the server's timer. The instance's own timer is held, as in a paused process.
+        try (HeldTimers timeLimit = new HeldTimers(Duration.ofMillis(1_001));
+                TcpProxy proxy = TcpProxy.to(server.host(), server.port());
+                RunningTill silent = behind(proxy, "reactive-lock.idempotency.time-limit=" + timeLimit.delay())) {
             Order order = healthy.order();
             CompletableFuture<Void> paused = new CompletableFuture<>();
             order.handle(exchange -> silent.sales.add(order.id).then(Mono.fromSupplier(() -> {
@@ -134,9 +138,9 @@ class IdempotencyFaultsTest {
                 paused.complete(null);
                 return "stale";
             })));
-            var first = CompletableFuture.supplyAsync(
-                    () -> sendUntil(paused, silent, order), task -> new Thread(task).start());
-            await(paused::isDone);
+            var first = order.start(order.requestTo(silent));
+            // on a slow machine, the server's timer can end the transaction before the pause, with the same outcome
+            await(() -> paused.isDone() || first.isDone());
 
             assertRunsAgain(order);
             proxy.heal();
