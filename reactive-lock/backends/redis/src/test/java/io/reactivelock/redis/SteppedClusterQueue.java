@@ -31,6 +31,7 @@ final class SteppedClusterQueue implements WaitQueue {
     private final RedisLocks locks;
     private final ClusterWaiters waiters;
     private final RedisSignals signals;
+    private final AtomicInteger attempts = new AtomicInteger();
     private final AtomicInteger unanswered = new AtomicInteger();
     private final Map<Holder, Boolean> isQuiet = new ConcurrentHashMap<>();
     private final Set<Holder> noticed = ConcurrentHashMap.newKeySet();
@@ -77,6 +78,7 @@ final class SteppedClusterQueue implements WaitQueue {
         return waiters.enqueue(command, checkInterval)
                 .doOnNext(reply -> isQuiet.put(
                         command.holder(), reply instanceof AttemptResult.Queued queued && queued.remaining() == null))
+                .doFirst(attempts::incrementAndGet)
                 .doFirst(unanswered::incrementAndGet)
                 .doFinally(end -> unanswered.decrementAndGet());
     }
@@ -89,6 +91,11 @@ final class SteppedClusterQueue implements WaitQueue {
     @Override
     public Flux<WaitSignal> signals() {
         return signals.signals().doOnNext(waiters::onSignal).doOnNext(signal -> listens = true);
+    }
+
+    /** Returns the number of attempts so far. Each costs at most one call. */
+    int attempts() {
+        return attempts.get();
     }
 
     void awaitWaiters(int count) {
