@@ -29,7 +29,8 @@ class PgpoolTest {
             pooler.process().kill();
 
             assertThat(Files.readAllLines(Path.of("/proc/sysvipc/shm")))
-                    .noneMatch(segment -> segment.trim().split(" +", -1)[CREATOR].equals(pid));
+                    .noneMatch(
+                            segment -> segment.trim().split(" +", -1)[CREATOR].equals(pid));
         }
     }
 }

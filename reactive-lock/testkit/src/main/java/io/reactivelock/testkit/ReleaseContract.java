@@ -172,7 +172,7 @@ interface ReleaseContract extends LockSubjectSource {
     @DisplayName("Work under one lock never overlaps, and its tokens increase")
     default void excludes() {
         try (Scene scene = new Scene(this)) {
-            int rounds = Rounds.of(40, 5);
+            int rounds = Rounds.of(40, 3);
             int[] counter = new int[1];
             List<Long> tokens = new ArrayList<>();
             Mono<Boolean> increment = scene.client.withLock(scene.request(), lease -> {

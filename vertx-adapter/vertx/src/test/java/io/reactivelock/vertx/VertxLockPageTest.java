@@ -46,7 +46,8 @@ class VertxLockPageTest {
     private final HttpClient http = vertx.createHttpClient();
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final InMemoryLockBackend backend = InMemoryLockBackend.create(time);
-    private final LockClient locks = LockClient.create(backend, LockClientOptions.defaults().scheduler(time));
+    private final LockClient locks =
+            LockClient.create(backend, LockClientOptions.defaults().scheduler(time));
     private final LockOperations operations = LockOperations.create(backend).scheduler(time);
     private final VertxLockPage page = VertxLockPage.create(vertx, LockPage.create(operations, "memory"));
     private final Lease lease =

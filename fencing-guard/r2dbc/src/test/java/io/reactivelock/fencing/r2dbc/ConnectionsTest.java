@@ -11,6 +11,7 @@ import io.r2dbc.pool.PoolMetrics;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -46,6 +47,7 @@ import reactor.test.StepVerifier;
 
 /** The guard leaks no connection and no transaction, at any moment of a cancel. */
 @Tag("full")
+@ChangesJvm("Reactor's hook for dropped errors")
 class ConnectionsTest {
     private static final int CANCELS = 20_000;
 

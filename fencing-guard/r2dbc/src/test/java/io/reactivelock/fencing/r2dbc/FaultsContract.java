@@ -107,7 +107,14 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         await(guard.with(HASTY.replyTimeout(PATIENCE)).advance(resource, first));
         proxy.swallowReplies();
 
-        assertFails(hasty.advance(resource, next), Kind.UNKNOWN);
+        Throwable silence = failure(hasty.advance(resource, next));
+        // The same short timeout limits the wait for the pool, which a slow machine can reach before anything is sent.
+        if (String.valueOf(silence.getMessage()).contains("no connection within")) {
+            assertKind(silence, Kind.TRANSIENT);
+            assertThat(database.highest(resource)).isEqualTo(first.value());
+        } else {
+            assertKind(silence, Kind.UNKNOWN);
+        }
         proxy.heal();
 
         await(guard.advance(resource, next));

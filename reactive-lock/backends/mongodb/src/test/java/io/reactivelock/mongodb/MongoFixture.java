@@ -44,8 +44,8 @@ final class MongoFixture implements AutoCloseable {
         if (!hasCollection) {
             try (MongoClient client = MongoClients.create(address)) {
                 Mono.from(client.getDatabase("reactive_lock").createCollection("locks"))
-                        .onErrorComplete(
-                                e -> e instanceof MongoCommandException known && known.getErrorCode() == NAMESPACE_EXISTS)
+                        .onErrorComplete(e ->
+                                e instanceof MongoCommandException known && known.getErrorCode() == NAMESPACE_EXISTS)
                         .block(PATIENCE);
             }
             hasCollection = true;

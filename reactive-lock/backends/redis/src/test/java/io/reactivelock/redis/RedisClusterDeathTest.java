@@ -62,8 +62,10 @@ class RedisClusterDeathTest {
             Duration left = validity;
             for (; left.compareTo(RENEWAL_INTERVAL) > 0; left = left.minus(RENEWAL_INTERVAL)) {
                 time.advanceTimeBy(RENEWAL_INTERVAL);
-                await("the others are renewed", () -> others.stream()
-                        .allMatch(lease -> lease.remaining().compareTo(validity.minus(RENEWAL_INTERVAL)) > 0));
+                await(
+                        "the others are renewed",
+                        () -> others.stream()
+                                .allMatch(lease -> lease.remaining().compareTo(validity.minus(RENEWAL_INTERVAL)) > 0));
             }
             time.advanceTimeBy(left.minusMillis(1));
             assertThat(doomed).allMatch(Lease::isValid);
@@ -191,9 +193,7 @@ class RedisClusterDeathTest {
                             .adaptiveRefreshTriggersTimeout(Duration.ofMillis(500))
                             .build())
                     .build());
-            client = LockClient.create(
-                    RedisLockBackend.create(redis),
-                    options.disposeTimeout(Duration.ofMillis(200)));
+            client = LockClient.create(RedisLockBackend.create(redis), options.disposeTimeout(Duration.ofMillis(200)));
         }
 
         List<Lease> acquire(List<String> names, Duration leaseTime) {
@@ -201,7 +201,9 @@ class RedisClusterDeathTest {
         }
 
         List<Lease> acquire(List<String> names, Function<String, LockRequest> request) {
-            return names.stream().map(name -> get(client.acquire(request.apply(name)))).toList();
+            return names.stream()
+                    .map(name -> get(client.acquire(request.apply(name))))
+                    .toList();
         }
 
         void releaseAndAcquireAgain(List<Lease> leases) {

@@ -112,7 +112,9 @@ final class SteppedClusterQueue implements WaitQueue {
         noticed.clear();
         Map<Holder, Boolean> before = Map.copyOf(isQuiet);
         renewals.run();
-        await("each quiet waiter has its notice", () -> before.entrySet().stream()
-                .allMatch(waiter -> !waiter.getValue() || noticed.contains(waiter.getKey())));
+        await(
+                "each quiet waiter has its notice",
+                () -> before.entrySet().stream()
+                        .allMatch(waiter -> !waiter.getValue() || noticed.contains(waiter.getKey())));
     }
 }

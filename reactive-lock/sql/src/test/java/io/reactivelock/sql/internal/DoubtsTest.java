@@ -2,23 +2,19 @@ package io.reactivelock.sql.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.ChangesJvm;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
+@ChangesJvm("the schedulers")
 class DoubtsTest {
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.getOrSet();
     private final AtomicInteger tests = new AtomicInteger();
-
-    @AfterEach
-    void restoreTime() {
-        VirtualTimeScheduler.reset();
-    }
 
     @Test
     void testsSilentConnectionsSideBySideUntilOneAnswers() { // G14
