@@ -80,6 +80,7 @@ class R2dbcConnectionsTest {
                     List.of("execute {first}; BEGIN; {second}; {fail}; COMMIT", "isAutoCommit()"),
                     List.of("read on another thread three bindings", "update for each count of a batch"),
                     List.of("setAutoCommit(false)", "update for each count of three bindings"),
+                    List.of("beginTransaction()", LOCK, "execute SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"),
                     List.of("look for the row of each count from another session"),
                     List.of("cancel three bindings", "cross the locks of three bindings"),
                     List.of(

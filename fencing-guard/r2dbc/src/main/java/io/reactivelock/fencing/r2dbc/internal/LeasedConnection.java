@@ -148,7 +148,7 @@ final class LeasedConnection {
         return send(
                 request,
                 queue,
-                () -> OptionalSteps.then(usable(), () -> {
+                () -> OptionalSteps.then(usableFor(request.statement()), () -> {
                     Boolean autoCommit = request.statement().autoCommit();
                     return autoCommit == null || changesNothing(autoCommit)
                             ? Mono.empty()
@@ -171,11 +171,12 @@ final class LeasedConnection {
         return send(
                 new UserRequest(real, request, UserStatement.NONE.then(StatementKind.MODE)),
                 turns,
-                () -> OptionalSteps.then(afterDeadlock(), this::usable).doOnSuccess(ready -> {
-                    if (isInTransaction()) {
-                        current.endThroughDriver();
-                    }
-                }));
+                () -> OptionalSteps.then(afterDeadlock(), () -> usableFor(UserStatement.NONE))
+                        .doOnSuccess(ready -> {
+                            if (isInTransaction()) {
+                                current.endThroughDriver();
+                            }
+                        }));
     }
 
     /** A part in the turn of its series is older than any rollback or close that waits for that turn. */
@@ -218,13 +219,30 @@ final class LeasedConnection {
     }
 
     private Mono<Void> usable() {
+        return usableFor(UserStatement.JOINING);
+    }
+
+    private Mono<Void> usableFor(UserStatement next) {
         if (isGone() && !isBroken()) {
             return Mono.error(gate().late());
         }
         return isBroken()
                 ? current.unlessDoomed()
                         .then(Mono.error(() -> FenceErrors.closedBeforeCommit("statement under a lock")))
-                : OptionalSteps.then(learnMode(), current::locate);
+                : OptionalSteps.then(learnMode(), () -> precedesSnapshot(next) ? Mono.empty() : current.locate());
+    }
+
+    /**
+     * On PostgreSQL, the guard's question for its schema would take the snapshot of a transaction from before the loan,
+     * and so fix its isolation level. The question can wait while the guard has no step of its own to send.
+     */
+    private boolean precedesSnapshot(UserStatement next) {
+        return !next.needsEntry(false)
+                && !next.ends()
+                && !next.has(StatementKind.TABLE_LOCK)
+                && !next.has(StatementKind.SCHEMA)
+                && !session().pool().isMySql()
+                && isInTransaction();
     }
 
     private Mono<Void> learnMode() {
@@ -335,7 +353,7 @@ final class LeasedConnection {
         // r2dbc-mariadb decides here whether it sends a BEGIN, and would later count the guard's requests.
         Mono<Void> ofDriver =
                 Mono.from(definition == null ? real.beginTransaction() : real.beginTransaction(definition));
-        return OptionalSteps.then(usable(), () -> {
+        return OptionalSteps.then(usableFor(UserStatement.NONE), () -> {
             state.onBegin(isInTransaction(), Definitions.asksReadOnly(definition));
             return current.begin(ofDriver, Definitions.beginning(definition, state.isReadOnly()));
         });
@@ -417,7 +435,7 @@ final class LeasedConnection {
             current.stayManual();
         }
         // PostgreSQL's driver begins a transaction here, and a lookup inside it would take its snapshot
-        Mono<Void> first = value ? (isInTransaction() ? commitNow() : Mono.empty()) : usable();
+        Mono<Void> first = value ? (isInTransaction() ? commitNow() : Mono.empty()) : usableFor(UserStatement.NONE);
         return first.then(Mono.defer(() -> ofDriver(real.setAutoCommit(value))));
     }
 

@@ -92,6 +92,26 @@ class LeasedConnectionTest {
         assertThat(isAutoCommit.block(PATIENCE)).isTrue();
     }
 
+    @Test
+    void letsATransactionFromBeforeTheLockChooseItsIsolationLevel() { // E23
+        Mono<Connection> begun = Mono.<Connection>from(factory.create()).delayUntil(Connection::beginTransaction);
+
+        Mono<String> level = guard.withLock(
+                locks,
+                LockRequest.of(UUID.randomUUID().toString()).leaseTime(NEVER),
+                lease -> Mono.usingWhen(
+                        checked.create(begun),
+                        connection -> execute(connection, "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
+                                .thenMany(connection
+                                        .createStatement("SELECT current_setting('transaction_isolation')")
+                                        .execute())
+                                .concatMap(result -> result.map(row -> String.valueOf(row.get(0))))
+                                .single(),
+                        Connection::close));
+
+        assertThat(level.block(PATIENCE)).isEqualTo("serializable");
+    }
+
     /** The subscribing thread loses its processor until the first reply, and has the connection's turn meanwhile. */
     @Test
     void aBindingThatOvertakesTheStatementForAnEarlierRowDoesNotBlockIt() { // E23
