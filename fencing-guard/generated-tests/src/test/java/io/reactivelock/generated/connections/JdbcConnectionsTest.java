@@ -73,6 +73,11 @@ class JdbcConnectionsTest {
                     List.of("cancel execute CALL pauses_halfway_#()", "execute ROLLBACK"),
                     List.of("cancel execute CALL pauses_#()", TAKEOVER),
                     List.of("cross the locks of a prepared batch"),
+                    List.of(
+                            "open cursor SELECT n FROM item_# ORDER BY id FOR UPDATE",
+                            "execute INSERT INTO item_# VALUES (7, 7), (1, 1)",
+                            "cross the locks of a prepared batch"),
+                    List.of("cross the locks of execute UPDATE item_# SET n = n + meet(id) WHERE {inOrder}"),
                     List.of("execute BEGIN", "cross the locks of a prepared batch", "executeUpdate with parameters"),
                     List.of("execute {first}; BEGIN; {second}; {fail}; COMMIT", "execute ROLLBACK"),
                     List.of("getGeneratedKeys() before and after a migration"),

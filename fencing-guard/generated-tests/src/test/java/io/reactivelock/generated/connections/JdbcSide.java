@@ -129,7 +129,8 @@ final class JdbcSide extends Side {
     @Override
     boolean isInTransaction() throws SQLException {
         // an error of MySQL carries no status, so its drivers guess until the next reply
-        if ((hasFailed() || hasPinged) && driver != JdbcDriver.PGJDBC && cursor == null) {
+        boolean maySend = driver == JdbcDriver.MARIADB || (driver == JdbcDriver.CONNECTOR_J && cursor == null);
+        if ((hasFailed() || hasPinged) && maySend) {
             try (Statement statement = pooled.createStatement()) {
                 statement.execute("DO 0"); // Connector/J ignores the status in the reply to a ping
             }

@@ -93,7 +93,7 @@ class R2dbcConnectionsTest {
                             "isAutoCommit()"),
                     List.of(
                             "beginTransaction()",
-                            "cross the locks of execute UPDATE item_# SET n = n + meet(id) WHERE id < 4",
+                            "cross the locks of execute UPDATE item_# SET n = n + meet(id) WHERE {inOrder}",
                             "isAutoCommit()",
                             "beginTransaction()",
                             "getRowsUpdated() of a bound update",

@@ -22,6 +22,9 @@ final class Tables implements AutoCloseable {
 
     private static final String ITEMS = " VALUES (1, 10), (2, 20), (3, 30), (4, 40), (5, 50)";
 
+    /** PostgreSQL would take the rows in the order of their places, which each run changes. */
+    private static final String IN_ORDER = "id IN (SELECT id FROM item_# WHERE id < 4 ORDER BY id FOR UPDATE)";
+
     /** A wait for a lock ends before the test's patience does, so that the report names the call. */
     static final long LOCK_SECONDS = Math.max(1, Patience.LIMIT.toSeconds() / 2);
 
@@ -148,11 +151,12 @@ final class Tables implements AutoCloseable {
         return database.pair();
     }
 
-    /** Fills in the names that differ from run to run. */
+    /** Fills in the names that differ from run to run, and the SQL that differs between the servers. */
     String named(String template) {
         return template.replace("{home}", home)
                 .replace("{tenant}", home + "tenant")
                 .replace("{clerk}", home + "clerk")
+                .replace("{inOrder}", isPostgres ? IN_ORDER : "id < 4")
                 .replace("{key}", String.valueOf(home.hashCode() >>> 1));
     }
 
