@@ -3,6 +3,7 @@ package io.reactivelock.testservers;
 import com.mongodb.ConnectionString;
 import de.bwaldvogel.mongo.backend.memory.MemoryBackend;
 import java.net.InetSocketAddress;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,15 @@ public final class MongoServer implements AutoCloseable {
 
     /** Environment variable with the same meaning as {@link #PROPERTY}. The property takes precedence. */
     public static final String VARIABLE = "REACTIVELOCK_MONGODB";
+
+    /**
+     * The server ignores {@code maxTimeMS}, which a healthy operation can reach on a busy machine. The wait for a ticket
+     * would still end at that time, so there are tickets for all operations.
+     */
+    private static final List<String> NO_TIME_LIMITS = List.of(
+            "--setParameter=failpoint.maxTimeNeverTimeOut={mode: 'alwaysOn'}",
+            "--setParameter=wiredTigerConcurrentReadTransactions=2000",
+            "--setParameter=wiredTigerConcurrentWriteTransactions=2000");
 
     private static @Nullable MongoServer shared;
 
@@ -65,7 +75,7 @@ public final class MongoServer implements AutoCloseable {
     /** {@return a new dedicated server on a free loopback port} It stops when it is closed. */
     public static MongoServer start() {
         if (MongoReplicaSet.missing().isEmpty()) {
-            MongoReplicaSet set = MongoReplicaSet.start(1);
+            MongoReplicaSet set = MongoReplicaSet.start(1, NO_TIME_LIMITS);
             return new MongoServer(set.connectionString(), "MongoDB", set::close);
         }
         de.bwaldvogel.mongo.MongoServer emulator = new de.bwaldvogel.mongo.MongoServer(new MemoryBackend());

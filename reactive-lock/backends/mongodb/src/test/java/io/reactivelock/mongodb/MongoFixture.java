@@ -1,6 +1,5 @@
 package io.reactivelock.mongodb;
 
-import com.mongodb.MongoCommandException;
 import com.mongodb.client.model.Filters;
 import com.mongodb.reactivestreams.client.MongoClient;
 import com.mongodb.reactivestreams.client.MongoClients;
@@ -21,9 +20,6 @@ final class MongoFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofMinutes(10);
 
-    private static final int NAMESPACE_EXISTS = 48;
-    private static boolean hasCollection;
-
     final MongoServer server = MongoServer.shared();
     final MongoLockBackend backend = otherBackend();
     private final MongoClient admin = MongoClients.create(server.connectionString());
@@ -33,23 +29,9 @@ final class MongoFixture implements AutoCloseable {
     /** Returns a backend with time limits that a busy machine does not reach. */
     static MongoLockBackend otherBackend() {
         String address = MongoServer.shared().connectionString();
-        createCollection(address);
         String limits = "serverSelectionTimeoutMS=%1$d&connectTimeoutMS=%1$d&socketTimeoutMS=%1$d"
                 .formatted(PATIENCE.toMillis());
         return MongoLockBackend.create(address + (address.contains("?") ? "&" : "?") + limits);
-    }
-
-    /** The first write would create it, while the calls of concurrent tests wait and reach the server's time limit. */
-    private static synchronized void createCollection(String address) {
-        if (!hasCollection) {
-            try (MongoClient client = MongoClients.create(address)) {
-                Mono.from(client.getDatabase("reactive_lock").createCollection("locks"))
-                        .onErrorComplete(e ->
-                                e instanceof MongoCommandException known && known.getErrorCode() == NAMESPACE_EXISTS)
-                        .block(PATIENCE);
-            }
-            hasCollection = true;
-        }
     }
 
     static Holder holder() {
