@@ -54,9 +54,9 @@ final class Judge<S extends Side> {
         }
         OtherModes<S> modes = new OtherModes<>(sequence, outcomes, finding);
         for (int index = sequence.lock(); index < Math.min(finding.steps(), size()); index++) {
-            Optional<Accepted> excuse = modes.metBy(index)
-                    .filter(entry ->
-                            entry.effect == Effect.WARNED || !finding.kind().equals(OTHER_DATA));
+            boolean mayKeepOtherRows = !finding.kind().equals(OTHER_DATA) || modes.isDroppedByBareDriver(index);
+            Optional<Accepted> excuse =
+                    modes.metBy(index).filter(entry -> entry.effect == Effect.WARNED || mayKeepOtherRows);
             if (excuse.isPresent()) {
                 return judgeWithout(index, excuse.get());
             }

@@ -32,6 +32,14 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         return setsLevelOfFailedCommit(index) ? Optional.of(Accepted.PENDING_MODE) : Optional.empty();
     }
 
+    /** Tells whether the bare driver drops a commit or a rollback, which the guard carries out as the program asks. */
+    boolean isDroppedByBareDriver(int index) {
+        return call(index).accepted() == Accepted.AUTO_COMMIT_AFTER_BEGIN
+                && call(index).topic() == Topic.TRANSACTIONS
+                && failure(index) == null
+                && isSkippedAfterError(index);
+    }
+
     private boolean getsHiddenTransaction(int index) {
         return sequence.setup().mayChangeSession()
                 || ofSameSide(index, 0, index).anyMatch(call -> call.accepted() == Accepted.PENDING_MODE);
