@@ -3,9 +3,9 @@ package io.reactivelock.spring.fenced;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.pools.Uncancelled;
 import java.lang.reflect.Method;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,6 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.context.ContextView;
 
 /**
  * Interceptor that fences the write methods of a repository. It checks the tokens and then writes, in the current
@@ -112,25 +111,7 @@ final class FencedInterceptor implements MethodInterceptor {
     record UncancelledBegin(ReactiveTransactionManager manager) implements ReactiveTransactionManager {
         @Override
         public Mono<ReactiveTransaction> getReactiveTransaction(@Nullable TransactionDefinition definition) {
-            return Mono.deferContextual(context -> {
-                AtomicBoolean taken = new AtomicBoolean(); // by the subscriber or by its cancellation
-                Mono<ReactiveTransaction> begun =
-                        manager.getReactiveTransaction(definition).cache();
-                return begun.filter(transaction -> taken.compareAndSet(false, true))
-                        .doOnCancel(() -> {
-                            if (taken.compareAndSet(false, true)) {
-                                rollback(begun, context);
-                            }
-                        });
-            });
-        }
-
-        /** Rolls back and ignores errors, because no subscriber is left to receive them. */
-        private void rollback(Mono<ReactiveTransaction> begun, ContextView context) {
-            begun.flatMap(manager::rollback)
-                    .onErrorComplete()
-                    .contextWrite(context)
-                    .subscribe();
+            return Mono.defer(() -> Uncancelled.orUndo(manager.getReactiveTransaction(definition), manager::rollback));
         }
 
         @Override

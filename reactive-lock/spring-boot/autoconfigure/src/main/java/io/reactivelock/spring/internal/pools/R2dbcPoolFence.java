@@ -69,7 +69,7 @@ final class R2dbcPoolFence extends PoolFence {
             }
             return (isOneDatabase() ? pools.setUp(this) : Mono.<Void>empty())
                     .then(checked.borrow(isOneDatabase() ? request : asWriter(request), tokens))
-                    .flatMap(connection -> owned(judged(connection, tokens)));
+                    .flatMap(connection -> Uncancelled.orUndo(judged(connection, tokens), Connection::close));
         });
     }
 
@@ -82,10 +82,11 @@ final class R2dbcPoolFence extends PoolFence {
                     if (isServed.get()) {
                         return Mono.just(connection);
                     }
-                    return owned(
+                    return Uncancelled.orUndo(
                             fenceNewTargets.getAsBoolean()
                                     ? Mono.from(connection.close()).then(lend(factory.create()))
-                                    : judged(connection, tokens));
+                                    : judged(connection, tokens),
+                            Connection::close);
                 });
     }
 
@@ -99,23 +100,6 @@ final class R2dbcPoolFence extends PoolFence {
             transaction.setCurrentTransactionReadOnly(false);
             return Mono.using(
                     () -> transaction, any -> Mono.from(request), own -> own.setCurrentTransactionReadOnly(true));
-        });
-    }
-
-    /** Lets the steps on a borrowed connection end after a cancel, and then returns that connection to its pool. */
-    private static Mono<Connection> owned(Mono<Connection> steps) {
-        return Mono.deferContextual(context -> {
-            AtomicBoolean isTaken = new AtomicBoolean(); // by the subscriber or by its cancellation
-            Mono<Connection> ready = steps.cache();
-            return ready.filter(connection -> isTaken.compareAndSet(false, true))
-                    .doOnCancel(() -> {
-                        if (isTaken.compareAndSet(false, true)) {
-                            ready.flatMap(connection -> Mono.from(connection.close()))
-                                    .onErrorComplete()
-                                    .contextWrite(context)
-                                    .subscribe();
-                        }
-                    });
         });
     }
 

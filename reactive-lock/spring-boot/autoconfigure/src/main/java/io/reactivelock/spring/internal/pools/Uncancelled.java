@@ -1,0 +1,32 @@
+package io.reactivelock.spring.internal.pools;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+
+/** Steps on a connection that must run to their end, because a cancel would leave its state unknown. */
+public final class Uncancelled {
+    private Uncancelled() {}
+
+    /**
+     * Emits the result of the steps. After a cancel, the steps go on, and their result is undone. Errors of the
+     * undoing are ignored, because no subscriber is left to receive them.
+     */
+    public static <T> Mono<T> orUndo(Mono<T> steps, Function<T, Publisher<Void>> undo) {
+        return Mono.deferContextual(context -> {
+            AtomicBoolean isTaken = new AtomicBoolean(); // by the subscriber or by its cancellation
+            Mono<T> ready = steps.cache();
+            // Spring takes an empty ending for a success, so a cancellation that wins the race ends without a signal.
+            return ready.flatMap(result -> isTaken.compareAndSet(false, true) ? Mono.just(result) : Mono.<T>never())
+                    .doOnCancel(() -> {
+                        if (isTaken.compareAndSet(false, true)) {
+                            ready.flatMap(result -> Mono.from(undo.apply(result)))
+                                    .onErrorComplete()
+                                    .contextWrite(context)
+                                    .subscribe();
+                        }
+                    });
+        });
+    }
+}
