@@ -50,7 +50,7 @@ public final class HeldLock implements AutoCloseable {
 
     /** {@return the innermost lease of the current thread, also after its loss} */
     public static Optional<Lease> current() {
-        return Lease.current(ThreadLeases.context());
+        return ThreadLeases.innermost();
     }
 
     /**
@@ -60,7 +60,7 @@ public final class HeldLock implements AutoCloseable {
      * @return the lease, or empty if the thread does not hold that lock
      */
     public static Optional<Lease> current(String name) {
-        return Lease.current(ThreadLeases.context(), Objects.requireNonNull(name, "name"));
+        return ThreadLeases.named(Objects.requireNonNull(name, "name"));
     }
 
     /**

@@ -109,7 +109,7 @@ final class LeaseSearch {
     Optional<Lease> inQueue(LockRequest request) throws InterruptedException {
         return receive(
                 locks.acquire(request)
-                        .contextWrite(ThreadLeases.context())
+                        .contextWrite(contextWith(ThreadLeases.named(request.name())))
                         .onErrorMap(OwnLockException.class, own -> new OwnLockException(request.name(), "thread")),
                 null);
     }
@@ -122,7 +122,8 @@ final class LeaseSearch {
      */
     Optional<Lease> untilDeadline(LockRequest request) throws InterruptedException {
         // A lease that another thread has lent to this one can end during the wait.
-        Context own = request.isReentrant() ? ThreadLeases.context() : ThreadLeases.ownContext();
+        String name = request.name();
+        Context own = contextWith(request.isReentrant() ? ThreadLeases.named(name) : ThreadLeases.ownNamed(name));
         try {
             return untilDeadline(request, own);
         } catch (OwnLockException waitsForItself) {
@@ -152,6 +153,11 @@ final class LeaseSearch {
                 return lease;
             }
         }
+    }
+
+    /** An acquire looks only for a lease of its own lock name, so the thread's other leases cost it nothing. */
+    private static Context contextWith(Optional<Lease> outer) {
+        return outer.map(lease -> lease.putInto(Context.empty())).orElseGet(Context::empty);
     }
 
     private Optional<Lease> receive(Mono<Lease> acquire, @Nullable Duration limit) throws InterruptedException {

@@ -1,10 +1,15 @@
 package io.reactivelock.blocking.internal;
 
-import java.lang.ref.WeakReference;
+import io.reactivelock.Lease;
 import java.util.ArrayList;
-import java.util.Iterator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.util.context.Context;
 
@@ -28,15 +33,17 @@ public final class ThreadLeases {
     private final Thread thread = Thread.currentThread();
 
     // Guarded by this
-    /** The innermost is last. Weak, because ShedLock lets a caller abandon an expired lock. */
-    private final List<WeakReference<BoundLease>> leases = new ArrayList<>();
+    private final LeaseList leases = new LeaseList();
+
+    /** Those of the leases that have had a loss. */
+    private final LeaseList lost = new LeaseList();
 
     private int shields;
     private @Nullable Consumer<BoundLease> cancel;
     private boolean hasInterrupted;
 
     /** The leases that unfenced work ignores. Only the thread itself uses this field. */
-    private List<BoundLease> exempt = List.of();
+    private Set<BoundLease> exempt = Set.of();
 
     private ThreadLeases() {}
 
@@ -72,26 +79,43 @@ public final class ThreadLeases {
         return fenced;
     }
 
-    /** Returns a Reactor Context with the leases of the current thread. */
-    public static Context context() {
-        return context(all());
-    }
-
-    /** Returns a Reactor Context with the leases that the current thread has bound itself, and did not get with a task. */
-    public static Context ownContext() {
+    /** Returns the innermost lease of the current thread. */
+    public static Optional<Lease> innermost() {
         ThreadLeases own = CURRENT.get();
-        return own == null
-                ? Context.empty()
-                : context(
-                        own.list().stream().filter(lease -> lease.owner == own).toList());
+        if (own == null) {
+            return Optional.empty();
+        }
+        synchronized (own) {
+            return Optional.ofNullable(own.leases.innermost()).map(BoundLease::lease);
+        }
     }
 
+    /** Returns the current thread's innermost lease of one lock name. */
+    public static Optional<Lease> named(String name) {
+        ThreadLeases own = CURRENT.get();
+        return own == null ? Optional.empty() : own.find(name, lease -> true);
+    }
+
+    /** Like {@link #named}, for a lease that the current thread has bound itself, and did not get with a task. */
+    public static Optional<Lease> ownNamed(String name) {
+        ThreadLeases own = CURRENT.get();
+        return own == null ? Optional.empty() : own.find(name, lease -> lease.owner == own);
+    }
+
+    private synchronized Optional<Lease> find(String name, Predicate<BoundLease> condition) {
+        return Optional.ofNullable(leases.innermost(name, condition)).map(BoundLease::lease);
+    }
+
+    /** Returns a Reactor Context with some leases. Each {@code put} copies a Context, so a map collects them first. */
     public static Context context(List<BoundLease> leases) {
-        Context context = Context.empty();
-        for (BoundLease bound : leases) {
-            context = bound.lease().putInto(context);
+        if (leases.size() == 1) {
+            return leases.get(0).lease().putInto(Context.empty());
         }
-        return context;
+        Map<Object, Object> entries = new HashMap<>();
+        for (BoundLease bound : leases) {
+            bound.lease().putInto(Context.empty()).forEach(entries::put);
+        }
+        return Context.of(entries);
     }
 
     /**
@@ -119,8 +143,8 @@ public final class ThreadLeases {
         if (own == null) {
             return call.run();
         }
-        List<BoundLease> before = own.exempt;
-        own.exempt = own.list();
+        Set<BoundLease> before = own.exempt;
+        own.exempt = new HashSet<>(own.list());
         try {
             return shielded(null, call);
         } finally {
@@ -140,7 +164,9 @@ public final class ThreadLeases {
 
     private void runUnder(List<BoundLease> carried, Runnable task) {
         List<BoundLease> added = new ArrayList<>(carried);
-        added.removeAll(list());
+        synchronized (this) {
+            added.removeIf(leases::contains);
+        }
         added.forEach(this::add);
         try {
             task.run();
@@ -149,23 +175,20 @@ public final class ThreadLeases {
         }
     }
 
-    /** Returns a new list. Each call of a fenced connection needs one, so this method uses no stream. */
     private synchronized List<BoundLease> list() {
-        List<BoundLease> alive = new ArrayList<>(leases.size());
-        for (Iterator<WeakReference<BoundLease>> known = leases.iterator(); known.hasNext(); ) {
-            BoundLease lease = known.next().get();
-            if (lease == null) {
-                known.remove();
-            } else {
-                alive.add(lease);
-            }
-        }
-        return alive;
+        return leases.toList();
     }
 
     synchronized void add(BoundLease lease) {
-        leases.add(new WeakReference<>(lease));
+        leases.add(lease);
         lease.threads.add(this);
+        noteIfLost(lease); // a task can start after the loss
+    }
+
+    private void noteIfLost(BoundLease lease) {
+        if (lease.wantsInterrupt() && leases.contains(lease) && !lost.contains(lease)) {
+            lost.add(lease);
+        }
     }
 
     /** Takes back the interrupt of this lease, but not that of an enclosing one. */
@@ -174,9 +197,10 @@ public final class ThreadLeases {
         if (isOwnThread) {
             takeInterruptBack();
         }
-        leases.removeIf(known -> known.get() == lease);
+        leases.remove(lease);
+        lost.remove(lease);
         lease.threads.remove(this);
-        if (list().isEmpty()) {
+        if (leases.innermost() == null) {
             hasInterrupted = false;
             if (isOwnThread && shields == 0) {
                 CURRENT.remove();
@@ -187,6 +211,7 @@ public final class ThreadLeases {
     }
 
     synchronized void onLoss(BoundLease lease) {
+        noteIfLost(lease);
         if (cancel != null) {
             cancel.accept(lease);
         }
@@ -216,11 +241,11 @@ public final class ThreadLeases {
     }
 
     private boolean wantsInterrupt() {
-        for (WeakReference<BoundLease> known : leases) {
-            BoundLease lease = known.get();
-            if (lease != null && lease.wantsInterrupt()) {
+        for (BoundLease lease = lost.innermost(); lease != null; lease = lost.innermost()) {
+            if (lease.wantsInterrupt()) {
                 return true;
             }
+            lost.remove(lease); // its holder is done
         }
         return false;
     }

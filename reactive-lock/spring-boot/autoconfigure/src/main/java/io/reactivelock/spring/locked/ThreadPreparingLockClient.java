@@ -39,7 +39,7 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
         String lock = request.name();
         Lease outer = request.isReentrant() ? HeldLock.current(lock).orElse(null) : null;
         if (outer != null && outer.isValid()) {
-            if (Lease.current(ThreadLeases.ownContext(), lock).isEmpty()) {
+            if (ThreadLeases.ownNamed(lock).isEmpty()) {
                 OrmSessions.forgetEarlierReads(lock); // a branch has read before its turn
             }
             KeptTurn turn = keptTurn(outer);

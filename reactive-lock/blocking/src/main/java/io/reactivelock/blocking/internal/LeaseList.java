@@ -1,0 +1,123 @@
+package io.reactivelock.blocking.internal;
+
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leases of one thread in the order of their arrival. A batch can hold thousands, so only {@link #toList} visits
+ * them all. The references are weak, because ShedLock lets a caller abandon an expired lock. Not thread-safe.
+ */
+final class LeaseList {
+    /** The entries of each lock name, the innermost last. A name has several after a re-entry, or for permits. */
+    private final Map<String, List<Entry>> byName = new HashMap<>();
+
+    private @Nullable Entry oldest;
+    private @Nullable Entry newest;
+
+    private static final class Entry extends WeakReference<BoundLease> {
+        final String name;
+
+        @Nullable
+        Entry older;
+
+        @Nullable
+        Entry newer;
+
+        Entry(BoundLease lease) {
+            super(lease);
+            this.name = lease.lease().name();
+        }
+    }
+
+    void add(BoundLease lease) {
+        Entry entry = new Entry(lease);
+        entry.older = newest;
+        if (newest == null) {
+            oldest = entry;
+        } else {
+            newest.newer = entry;
+        }
+        newest = entry;
+        byName.computeIfAbsent(entry.name, name -> new ArrayList<>(1)).add(entry);
+    }
+
+    void remove(BoundLease lease) {
+        Entry entry = entry(lease.lease().name(), known -> known == lease);
+        if (entry != null) {
+            unlink(entry);
+        }
+    }
+
+    boolean contains(BoundLease lease) {
+        return entry(lease.lease().name(), known -> known == lease) != null;
+    }
+
+    /** Returns the innermost lease, or null if the thread has none. */
+    @Nullable
+    BoundLease innermost() {
+        for (Entry entry = newest; entry != null; entry = newest) {
+            BoundLease lease = entry.get();
+            if (lease != null) {
+                return lease;
+            }
+            unlink(entry);
+        }
+        return null;
+    }
+
+    /** Returns the innermost lease of a lock name that meets a condition, or null. */
+    @Nullable
+    BoundLease innermost(String name, Predicate<BoundLease> condition) {
+        Entry entry = entry(name, condition);
+        return entry == null ? null : entry.get();
+    }
+
+    /** Returns a new list, the innermost last. Each call of a fenced connection needs one, so it uses no stream. */
+    List<BoundLease> toList() {
+        List<BoundLease> alive = new ArrayList<>(byName.size());
+        for (Entry entry = oldest; entry != null; entry = entry.newer) {
+            BoundLease lease = entry.get();
+            if (lease == null) {
+                unlink(entry);
+            } else {
+                alive.add(lease);
+            }
+        }
+        return alive;
+    }
+
+    private @Nullable Entry entry(String name, Predicate<BoundLease> condition) {
+        List<Entry> entries = byName.getOrDefault(name, Collections.emptyList());
+        for (int i = entries.size() - 1; i >= 0; i--) {
+            BoundLease lease = entries.get(i).get();
+            if (lease != null && condition.test(lease)) {
+                return entries.get(i);
+            }
+        }
+        return null;
+    }
+
+    /** Leaves the entry's own links, so that a loop can go on from it. */
+    private void unlink(Entry entry) {
+        if (entry.older == null) {
+            oldest = entry.newer;
+        } else {
+            entry.older.newer = entry.newer;
+        }
+        if (entry.newer == null) {
+            newest = entry.older;
+        } else {
+            entry.newer.older = entry.older;
+        }
+        byName.computeIfPresent(entry.name, (name, entries) -> {
+            entries.remove(entries.lastIndexOf(entry));
+            return entries.isEmpty() ? null : entries;
+        });
+    }
+}
