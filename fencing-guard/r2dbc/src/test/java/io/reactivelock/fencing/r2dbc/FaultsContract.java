@@ -105,7 +105,9 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         GuardSubject hasty = guard.with(HASTY);
         FencingToken next = second;
         await(guard.with(HASTY.replyTimeout(PATIENCE)).advance(resource, first));
+        awaitBorrowed(0);
         proxy.swallowReplies();
+        proxy.refuse(); // a login whose reply is swallowed would keep its place in the pool after the healing
 
         Throwable silence = failure(hasty.advance(resource, next));
         // The same short timeout limits the wait for the pool, which a slow machine can reach before anything is sent.

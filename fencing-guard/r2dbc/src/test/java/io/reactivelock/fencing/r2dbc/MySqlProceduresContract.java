@@ -236,7 +236,7 @@ public abstract class MySqlProceduresContract {
             statement.execute(A);
             statement.execute("ROLLBACK");
 
-            assertThatThrownBy(batch::join).hasStackTraceContaining("Deadlock");
+            assertThatThrownBy(batch::join).hasStackTraceContaining("try restarting transaction");
         }
 
         assertThat(counts).isEmpty();

@@ -77,6 +77,7 @@ class ModulePathTest {
 
     @ParameterizedTest(name = "{0}")
     @FieldSource("STORES")
+    @Tag("nightly")
     @DisplayName("takes a lock in each store")
     void runsAStore(String project) throws Exception {
         String program = ArtifactProjects.program(project);

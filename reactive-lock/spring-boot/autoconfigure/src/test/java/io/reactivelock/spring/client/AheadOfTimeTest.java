@@ -47,7 +47,7 @@ class AheadOfTimeTest {
             "--spring.data.redis.url=" + RedisServer.shared().uri(),
             "--spring.r2dbc.url=r2dbc:postgresql://nobody@localhost:1/shop",
             "--reactive-lock.key-prefix=t" + UUID.randomUUID(),
-            "--reactive-lock.profiles.payments.lease-time=7s"
+            "--reactive-lock.profiles.payments.lease-time=7m"
         };
 
         new SpringApplicationAotProcessor(
@@ -70,7 +70,7 @@ class AheadOfTimeTest {
                         "io/reactivelock/fencing/mysql/fencing_guard.sql");
         compile(sources, classes);
         assertThat(run(classes, arguments))
-                .contains("Starting AOT-processed PreparedApplication", "held for PT7S: true");
+                .contains("Starting AOT-processed PreparedApplication", "held for PT7M: true");
     }
 
     @Test

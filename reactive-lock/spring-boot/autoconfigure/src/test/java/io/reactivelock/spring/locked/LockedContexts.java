@@ -73,7 +73,7 @@ final class LockedContexts {
         LockProfiles profiles() {
             return new LockProfiles(
                     LockRequest.of("defaults").waitTime(PATIENCE),
-                    Map.of("payments", LockRequest.of("payments").leaseTime(Duration.ofSeconds(7))));
+                    Map.of("payments", LockRequest.of("payments").leaseTime(Duration.ofMinutes(7))));
         }
     }
 

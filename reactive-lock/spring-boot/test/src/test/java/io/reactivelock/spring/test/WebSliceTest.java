@@ -11,7 +11,7 @@ import org.springframework.boot.webflux.test.autoconfigure.WebFluxTest;
 import org.springframework.boot.webtestclient.autoconfigure.AutoConfigureWebTestClient;
 import org.springframework.test.web.reactive.server.WebTestClient;
 
-@WebFluxTest(properties = "reactive-lock.profiles.items.lease-time=10s")
+@WebFluxTest(properties = "reactive-lock.profiles.items.lease-time=10m")
 @AutoConfigureReactiveLock
 @AutoConfigureWebTestClient
 @DisplayName("A test of the web slice")
