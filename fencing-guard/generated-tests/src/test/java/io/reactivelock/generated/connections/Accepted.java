@@ -135,7 +135,8 @@ enum Accepted {
             Effect.OTHER_MODE,
             "An isolation level or read-only mode that you set for \"the next transaction\" can be used up"
                     + " earlier than on the bare driver: by a checked statement that fails, and on MySQL and MariaDB"
-                    + " also by a commit, or by a statement that touches no table. The setting ends with its"
+                    + " also by a commit, by a statement that touches no table, or by a text `BEGIN` in the first"
+                    + " transaction of an R2DBC connection that was lent without auto-commit. The setting ends with its"
                     + " transaction, also where the server or the driver would keep it after `setAutoCommit(true)`."
                     + " Set it directly before the first statement of the transaction that needs it.",
             "The guard's check needs a transaction, which uses up an earlier setting.");

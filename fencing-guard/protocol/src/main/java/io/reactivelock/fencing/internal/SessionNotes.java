@@ -6,8 +6,8 @@ import io.reactivelock.fencing.internal.text.UserStatement;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The facts about one borrowed connection that outlast a transaction. None of them decides whether a commit passes. The
- * connection's wrapper lets its statements take turns, so only one thread changes them at a time.
+ * The facts about one borrowed connection that outlast a transaction. The connection's wrapper lets its statements take
+ * turns, so only one thread changes them at a time.
  */
 public final class SessionNotes {
     private volatile @Nullable String schema;
@@ -16,6 +16,7 @@ public final class SessionNotes {
     private volatile boolean hasPendingMode;
     private volatile boolean hasLostCounts;
     private volatile boolean isExposed;
+    private volatile boolean isInherited;
 
     /** Returns the pending calls of all transactions of the connection, or null before its first call under a lease. */
     public @Nullable PendingCalls pendingCalls() {
@@ -41,6 +42,16 @@ public final class SessionNotes {
 
     public boolean isExposed() {
         return isExposed;
+    }
+
+    /** Notes whether the present transaction may have begun before the loan. */
+    public void inherit(boolean mayHaveBegun) {
+        isInherited = mayHaveBegun;
+    }
+
+    /** Tells whether the present transaction can hold writes that the guard has not seen. */
+    public boolean mayHaveUnseenWrites() {
+        return isExposed || isInherited;
     }
 
     public boolean hasPendingMode() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.util.ReferenceCounted;
 import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.Parameters;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcType;
@@ -366,6 +367,27 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
                                 connection -> Mono.from(connection.beginTransaction()),
                                 Connection::close)));
 
+        assertThat(number("SELECT n FROM #")).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void commitsNoEarlierWriteOfAStaleHolderAtATextBeginAfterAMode(boolean isManual) {
+        Connection bare = ((R2dbcSubject.R2dbcSession) connect(subject)).connection();
+        await(Mono.from(isManual ? bare.setAutoCommit(false) : bare.beginTransaction()));
+        await(counts(bare, ADD).then());
+
+        Function<Connection, Mono<Void>> work = connection -> guard.advance(resource, Database.token(1_000))
+                .then(Mono.from(connection.setTransactionIsolationLevel(IsolationLevel.READ_COMMITTED)))
+                .thenMany(Flux.defer(() -> counts(connection, "START TRANSACTION")))
+                .then(Mono.defer(() -> Mono.from(connection.commitTransaction())));
+        Throwable refusal = failure(subject.guard()
+                .withLock(
+                        locks,
+                        request,
+                        lease -> Mono.usingWhen(checked.create(Mono.just(bare)), work, Connection::close)));
+
+        assertThat(refusal).isInstanceOf(StaleTokenException.class);
         assertThat(number("SELECT n FROM #")).isZero();
     }
 

@@ -75,6 +75,7 @@ final class LeasedConnection {
         this.current = chain.on(real, notes);
         this.state = new ConnectionState(
                 session().pool().isMySql() && !PooledConnections.bare(real).isAutoCommit());
+        notes.inherit(state.begun() == Begun.UNKNOWN);
         if (firstLook != null) {
             abandonment.track(
                     firstLook,
@@ -407,6 +408,7 @@ final class LeasedConnection {
         if (isBroken()) {
             return Mono.empty();
         }
+        notes.inherit(false);
         current = current.next();
         return ended == Begun.TURNED_MANUAL ? ofDriver(real.setAutoCommit(false)) : Mono.empty();
     }
