@@ -42,7 +42,7 @@ import reactor.core.publisher.Mono;
  *
  * <p>The backend keeps connections of its own, because threads that wait for a lock can exhaust the application's pool.
  * With HikariCP, it opens up to six beside the pool, with the pool's settings. From any other {@code DataSource}, it
- * takes up to three and keeps them until {@link #close()}.
+ * takes up to three and keeps them until {@link #close()}. {@link #sessions} changes these numbers.
  *
  * <p>On PostgreSQL, a grant can advance the fence of a guard on the same {@code HikariDataSource}, which saves a commit.
  * It does so for a caller that names that guard, as with {@code BlockingLockClient.guard}.
@@ -59,6 +59,7 @@ public final class JdbcLockBackend implements LockBackend {
     private final Database database;
     private final BackendTimes times;
     private final boolean polls;
+    private final int size;
     private final SessionPool sessions;
     private final LockBackend locks;
     private final Mono<Void> createSchema;
@@ -66,12 +67,13 @@ public final class JdbcLockBackend implements LockBackend {
     /** Null if a grant cannot advance the guard's fence. */
     private final @Nullable SharedFence fence;
 
-    private JdbcLockBackend(Source source, Database database, BackendTimes times, boolean polls) {
+    private JdbcLockBackend(Source source, Database database, BackendTimes times, boolean polls, int size) {
         this.source = source;
         this.database = database;
         this.times = times;
         this.polls = polls;
-        this.sessions = new SessionPool(source, database, times.replyTimeout());
+        this.size = size;
+        this.sessions = new SessionPool(source, database, times.replyTimeout(), size);
         if (database == Database.POSTGRESQL) {
             PostgresLockBackend postgres = PostgresLockBackend.create(sessions)
                     .claimTime(times.claimTime())
@@ -102,7 +104,7 @@ public final class JdbcLockBackend implements LockBackend {
     public static JdbcLockBackend create(DataSource dataSource) {
         try {
             Source source = Source.of(Objects.requireNonNull(dataSource, "dataSource"));
-            return new JdbcLockBackend(source, source.database(), BackendTimes.DEFAULT, false);
+            return new JdbcLockBackend(source, source.database(), BackendTimes.DEFAULT, false, SessionPool.defaultSize(source));
         } catch (SQLException e) {
             throw new LockBackendException(
                     BackendCall.NO_LOCK,
@@ -121,18 +123,19 @@ public final class JdbcLockBackend implements LockBackend {
      * @throws IllegalArgumentException if the value is out of range
      */
     public JdbcLockBackend claimTime(Duration value) {
-        return new JdbcLockBackend(source, database, times.withClaimTime(value), polls);
+        return new JdbcLockBackend(source, database, times.withClaimTime(value), polls, size);
     }
 
     /**
-     * Sets how long a call waits for a connection and the reply, like {@link PostgresLockBackend#replyTimeout}.
+     * Sets how long a call waits for a connection, and then for the reply, like
+     * {@link PostgresLockBackend#replyTimeout}.
      *
      * @param value 1 ms to 1 day; default 5 s
      * @return a copy with its own connections; use it instead of this backend
      * @throws IllegalArgumentException if the value is out of range
      */
     public JdbcLockBackend replyTimeout(Duration value) {
-        return new JdbcLockBackend(source, database, times.withReplyTimeout(value), polls);
+        return new JdbcLockBackend(source, database, times.withReplyTimeout(value), polls, size);
     }
 
     /**
@@ -146,7 +149,27 @@ public final class JdbcLockBackend implements LockBackend {
         if (value && database == Database.POSTGRESQL) {
             throw new IllegalArgumentException("polling is for MySQL and MariaDB, but the database is PostgreSQL");
         }
-        return new JdbcLockBackend(source, database, times, value);
+        return new JdbcLockBackend(source, database, times, value, size);
+    }
+
+    /**
+     * Sets the number of connections for acquires and releases, and so the number of these calls that run at once.
+     * Renewals and signals have further connections. With too few, calls wait for each other. With too many, the
+     * instances of your application can use up the server's connections.
+     *
+     * <p>With HikariCP, the backend opens them beside the pool when it needs them. From any other {@code DataSource}, it
+     * takes them all at its first call and keeps them, so enlarge that pool by this number.
+     *
+     * @param value 1 to 64; default 4 with HikariCP, and otherwise 1
+     * @return a copy with its own connections; use it instead of this backend
+     * @throws IllegalArgumentException if the value is out of range
+     */
+    public JdbcLockBackend sessions(int value) {
+        if (value < 1 || value > SessionPool.MOST) {
+            throw new IllegalArgumentException(
+                    "the number of sessions must be from 1 to " + SessionPool.MOST + ", but was " + value);
+        }
+        return new JdbcLockBackend(source, database, times, polls, value);
     }
 
     /**

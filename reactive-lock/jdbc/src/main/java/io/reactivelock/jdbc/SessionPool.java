@@ -17,7 +17,9 @@ import reactor.pool.PooledRef;
 
 /** The sessions for a backend's calls. They stay open between calls, so the application cannot use them up. */
 final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory> {
-    private static final int SIZE = 4;
+    static final int MOST = 64;
+
+    private static final int BESIDE_POOL = 4;
 
     /** Well below the time after which firewalls drop an idle connection. */
     private static final Duration IDLE = Duration.ofMinutes(1);
@@ -28,16 +30,21 @@ final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory>
     private final Direct direct;
     private final Pool<BridgedJdbcConnection> pool;
 
-    /** A pool of the application lends one session, for good: it may have no other when a holder releases. */
-    SessionPool(Source source, Database database, Duration replyTimeout) {
+    /** A pool of the application lends all sessions at the first call, for good: it may have none left later. */
+    SessionPool(Source source, Database database, Duration replyTimeout, int size) {
         this.direct = new Direct(BridgedJdbcConnection.open(source, database, replyTimeout), database);
         this.pool = PoolBuilder.from(limited(direct.create(), replyTimeout))
-                .sizeBetween(0, source.mayBePooled() ? 1 : SIZE)
+                .sizeBetween(source.mayBePooled() ? size : 0, size)
                 .idleResourceReuseMruOrder()
                 .evictionPredicate((session, use) ->
                         session.isClosed() || (!source.mayBePooled() && use.idleTime() > IDLE.toMillis()))
                 .destroyHandler(BridgedJdbcConnection::close)
                 .buildPool();
+    }
+
+    /** Takes as little as possible from a pool of the application, whose size is unknown. */
+    static int defaultSize(Source source) {
+        return source.mayBePooled() ? 1 : BESIDE_POOL;
     }
 
     /** Frees the place of a login that hangs, as at a server that accepts the connection and stays silent. */

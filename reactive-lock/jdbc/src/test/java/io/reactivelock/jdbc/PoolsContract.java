@@ -2,6 +2,7 @@ package io.reactivelock.jdbc;
 
 import static io.reactivelock.jdbc.Store.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
@@ -9,6 +10,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.LockBackendContract;
+import io.reactivelock.testservers.TcpProxy;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -111,6 +113,40 @@ abstract class PoolsContract {
             rotating.setMaximumPoolSize(1);
 
             handOverAndClose(store.backend(rotating));
+        }
+    }
+
+    @Test
+    void opensAsManySessionsAsItWasGiven() {
+        try (TcpProxy proxy = TcpProxy.to(store.host, store.port)) {
+            JdbcLockBackend backend = store.backend(proxy).sessions(6);
+            backend.ping().block(PATIENCE); // the first login also starts the pool
+            long withOne = proxy.accepted();
+            proxy.holdReplies();
+
+            CompletableFuture<Void> pings =
+                    Flux.range(0, 12).flatMap(i -> backend.ping()).then().toFuture();
+            proxy.whenAccepted(withOne + 5).block(PATIENCE);
+            proxy.releaseReplies();
+            Mono.fromFuture(pings).then(backend.close()).block(PATIENCE);
+
+            assertThat(proxy.accepted()).isEqualTo(withOne + 5);
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> backend.sessions(0))
+                    .withMessage("the number of sessions must be from 1 to 64, but was 0");
+        }
+    }
+
+    @Test
+    void takesAllSessionsOfAnUnknownPoolAtItsFirstCall() throws SQLException {
+        try (StubbornPool pool = new StubbornPool(List.of(store.connect(), store.connect(), store.connect()))) {
+            JdbcLockBackend backend = store.backend(pool.dataSource()).sessions(2);
+
+            backend.ping().block(PATIENCE);
+
+            await(() -> pool.lent() == 2);
+            backend.close().block(PATIENCE);
+            await(pool::hasAllBack);
         }
     }
 

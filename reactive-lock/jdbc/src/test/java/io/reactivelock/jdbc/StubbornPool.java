@@ -41,6 +41,10 @@ final class StubbornPool implements AutoCloseable {
                 });
     }
 
+    int lent() {
+        return sessions.size() - idle.size();
+    }
+
     boolean hasAllBack() {
         return idle.size() == sessions.size();
     }

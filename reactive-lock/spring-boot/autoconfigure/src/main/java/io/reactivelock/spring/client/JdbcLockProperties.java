@@ -12,21 +12,26 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param initializeSchema When to create the lock tables and routines. Defaults to 'reactive-lock.initialize-schema'.
  * @param claimTime Time that a waiter has to claim a lock after a hand-off, from 10 ms to 1 minute.
- * @param replyTimeout Maximum time that a call waits for a connection and its reply. Keep it below a third of the lease
- *     time.
+ * @param replyTimeout Maximum time that a call waits for a connection, and again for its reply. Keep it below a third
+ *     of the lease time.
  * @param polling Whether a client of MySQL or MariaDB polls for hand-offs, instead of sleeping in the server.
+ * @param sessions Number of connections for acquires and releases, from 1 to 64. Defaults to 4 beside a HikariCP pool.
+ *     Any other pool lends 1 by default, and must be enlarged by this number.
  */
 @ConfigurationProperties("reactive-lock.jdbc")
 record JdbcLockProperties(
         @Nullable InitializeSchema initializeSchema,
         @DefaultValue("1s") Duration claimTime,
         @DefaultValue("5s") Duration replyTimeout,
-        @DefaultValue("false") boolean polling) {
+        @DefaultValue("false") boolean polling,
+        @Nullable Integer sessions) {
     JdbcLockBackend configured(JdbcLockBackend backend) {
         JdbcLockBackend claiming =
                 PropertyRule.apply("reactive-lock.jdbc.claim-time", claimTime, () -> backend.claimTime(claimTime));
         JdbcLockBackend limited = PropertyRule.apply(
                 "reactive-lock.jdbc.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout));
-        return PropertyRule.apply("reactive-lock.jdbc.polling", polling, () -> limited.polling(polling));
+        JdbcLockBackend waking = PropertyRule.apply("reactive-lock.jdbc.polling", polling, () -> limited.polling(polling));
+        Integer count = sessions;
+        return count == null ? waking : PropertyRule.apply("reactive-lock.jdbc.sessions", count, () -> waking.sessions(count));
     }
 }
