@@ -104,7 +104,8 @@ public final class JdbcLockBackend implements LockBackend {
     public static JdbcLockBackend create(DataSource dataSource) {
         try {
             Source source = Source.of(Objects.requireNonNull(dataSource, "dataSource"));
-            return new JdbcLockBackend(source, source.database(), BackendTimes.DEFAULT, false, SessionPool.defaultSize(source));
+            return new JdbcLockBackend(
+                    source, source.database(), BackendTimes.DEFAULT, false, SessionPool.defaultSize(source));
         } catch (SQLException e) {
             throw new LockBackendException(
                     BackendCall.NO_LOCK,

@@ -5,7 +5,11 @@ import io.reactivelock.testservers.LockedTablesContract;
 import io.reactivelock.testservers.LostReplyContract;
 import io.reactivelock.testservers.NetworkFaultContract;
 import io.reactivelock.testservers.RestartContract;
+import io.reactivelock.testservers.SharedFateContract;
 import io.reactivelock.testservers.TcpProxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -13,7 +17,8 @@ import org.junit.jupiter.api.TestInstance;
 
 /** Cut connections, lost replies, a restart and a backup, on a server of the test class. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class Faults implements NetworkFaultContract, LostReplyContract, RestartContract, LockedTablesContract {
+abstract class Faults
+        implements NetworkFaultContract, LostReplyContract, RestartContract, LockedTablesContract, SharedFateContract {
     Store store;
     private TcpProxy proxy;
     private LockBackend backend;
@@ -60,6 +65,21 @@ abstract class Faults implements NetworkFaultContract, LostReplyContract, Restar
     @Override
     public LockBackend newBackend() {
         return store.backend();
+    }
+
+    @Override
+    public LockBackend backendOnSmallPool(Duration claimTime) {
+        return store.backend().claimTime(claimTime).replyTimeout(Store.PATIENCE.multipliedBy(2));
+    }
+
+    @Override
+    public AutoCloseable lockRows(String query) throws SQLException {
+        Connection session = store.connect();
+        session.setAutoCommit(false);
+        try (Statement statement = session.createStatement()) {
+            statement.execute(query);
+        }
+        return session;
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.LostReplyContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
+import io.reactivelock.testservers.OverloadContract;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Lost replies and dead connections, on the emulator. */
 @Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
-class BlobRecoveryTest implements LostReplyContract, RestartContract {
+class BlobRecoveryTest implements LostReplyContract, RestartContract, OverloadContract {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);
 

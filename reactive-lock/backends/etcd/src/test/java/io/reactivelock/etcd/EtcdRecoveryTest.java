@@ -17,6 +17,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.EtcdExtension;
 import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.LostReplyContract;
+import io.reactivelock.testservers.OverloadContract;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -35,7 +36,7 @@ import reactor.test.StepVerifier;
 /** Lost replies and restarts, on a server for each test. */
 @Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
-class EtcdRecoveryTest implements LostReplyContract, RestartContract {
+class EtcdRecoveryTest implements LostReplyContract, RestartContract, OverloadContract {
     @RegisterExtension
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();
 

@@ -4,6 +4,7 @@ import com.hazelcast.core.HazelcastInstance;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.HazelcastCluster;
 import io.reactivelock.testservers.LostReplyContract;
+import io.reactivelock.testservers.OverloadContract;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -20,7 +21,7 @@ import reactor.core.publisher.Mono;
 /** Lost replies and dead connections. */
 @Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
-class HazelcastRecoveryTest implements LostReplyContract, RestartContract {
+class HazelcastRecoveryTest implements LostReplyContract, RestartContract, OverloadContract {
     private final HazelcastCluster cluster = HazelcastCluster.shared();
     private final URI member = URI.create("tcp://" + cluster.addresses().get(0));
     private final TcpProxy proxy = TcpProxy.to(member.getHost(), member.getPort());

@@ -8,6 +8,7 @@ import io.reactivelock.testservers.KubernetesServer;
 import io.reactivelock.testservers.LostReplyContract;
 import io.reactivelock.testservers.MovedEndpointContract;
 import io.reactivelock.testservers.NetworkFaultContract;
+import io.reactivelock.testservers.OverloadContract;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
 import io.reactivelock.testservers.TcpProxy;
@@ -25,7 +26,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Cut connections, lost replies, restarts and silent connections, on a server of this class's own. */
 @ExtendWith(KubernetesExtension.class)
 @Tag("nightly")
-class KubernetesFaultTest implements NetworkFaultContract, LostReplyContract, RestartContract, MovedEndpointContract {
+class KubernetesFaultTest
+        implements NetworkFaultContract, LostReplyContract, RestartContract, OverloadContract, MovedEndpointContract {
     private static KubernetesServer server;
 
     private final TestNamespace namespace = new TestNamespace(server);

@@ -9,14 +9,14 @@ import static io.reactivelock.mysql.MySqlValues.number;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.Renewal;
-import io.reactivelock.spi.RenewalResult;
+import io.reactivelock.sql.internal.RowRenewal;
 import io.reactivelock.sql.internal.SqlValues;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -24,11 +24,11 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Renews leases in batches on the dedicated connection. An UPDATE returns no rows, but its count confirms a whole
- * batch. After a lower count, a query finds the lost leases, and the others are renewed again. A query alone confirms
- * no renewal: a repeated attempt can grant the lock again between the two statements.
+ * The statements that renew locks or permits. An UPDATE returns no rows, but its count confirms a whole batch. After a
+ * lower count, queries find the lost leases and the locked rows, and the others are renewed again. A query alone
+ * confirms no renewal: a repeated attempt can grant the lock again between the two statements.
  */
-final class BatchRenewal {
+final class BatchRenewal extends RowRenewal {
     /** Keeps a statement far below the smallest packet limit, even with the longest names. */
     static final int PER_STATEMENT = 500;
 
@@ -36,8 +36,8 @@ final class BatchRenewal {
     private static final String UNCHECKED = "/*M! SET STATEMENT sql_safe_updates = 0 FOR */ ";
 
     /**
-     * The time since the start of the statement. Without it, a batch that has waited for one row would end the other
-     * leases earlier than a later renewal has confirmed. (B4)
+     * The time since the start of the statement. Without it, a statement that has waited would end a
+     * lease earlier than a later renewal has confirmed. (B4)
      *
      * <p>Both times are local, and summer time shifts them by a multiple of 15 minutes. The remainder drops that shift.
      * It is taken between -1 and 14 minutes, so that a small backward step of the clock counts as no wait.
@@ -68,70 +68,98 @@ final class BatchRenewal {
         this.assignments = "held." + end + " = " + NOW + " + " + WAITED + " + 1000 * due.lease, held.client = ?";
     }
 
-    /** Sorts the names, so that two clients lock rows in the same order. */
-    Flux<RenewalResult> renew(List<Renewal> renewals) {
+    @Override
+    protected Flux<Reply> skippingLockedRows(List<Renewal> renewals) {
         Map<Lease, Renewal> distinct =
-                renewals.stream().collect(Collectors.toMap(Lease::of, renewal -> renewal, LONGER));
+                renewals.stream().collect(Collectors.toMap(Lease::of, renewal -> renewal, LONGER, LinkedHashMap::new));
         Map<Lease, List<Renewal>> asked = renewals.stream().collect(Collectors.groupingBy(Lease::of));
         return Flux.fromIterable(distinct.values())
-                .sort(Comparator.comparing(Renewal::name))
                 .buffer(PER_STATEMENT)
-                .concatMap(batch -> renewed(batch)
-                        .flatMapIterable(renewed -> batch.stream()
-                                .flatMap(due -> asked.getOrDefault(Lease.of(due), List.of()).stream()
-                                        .map(each -> result(each, renewed.contains(due))))
-                                .toList()))
-                .onErrorStop();
+                .concatMap(this::renewTogether)
+                .flatMapIterable(reply -> asked.getOrDefault(Lease.of(reply.due()), List.of()).stream()
+                        .map(each -> new Reply(each, reply.outcome()))
+                        .toList());
     }
 
-    private static RenewalResult result(Renewal due, boolean renewed) {
-        return renewed
-                ? new RenewalResult.Renewed(due.holder(), due.leaseTime())
-                : new RenewalResult.Lost(due.holder());
-    }
-
-    private Mono<Set<Renewal>> renewed(List<Renewal> batch) {
+    private Flux<Reply> renewTogether(List<Renewal> batch) {
         if (batch.isEmpty()) {
-            return Mono.just(Set.of());
+            return Flux.empty();
         }
-        return connections
-                .onDedicated(update(batch))
-                .flatMap(count -> count.get(0) == batch.size()
-                        ? Mono.just(new HashSet<>(batch))
-                        : connections.onDedicated(query(batch)).flatMap(rows -> withoutLost(batch, rows)));
+        // The LIMIT keeps the server from merging the query into the UPDATE, which would wait for each row.
+        String free = "(SELECT due.* FROM " + due(batch) + " STRAIGHT_JOIN " + table + " LIMIT " + PER_STATEMENT
+                + " FOR UPDATE SKIP LOCKED) AS due";
+        return connections.onDedicated(update(free, batch)).flatMapMany(count -> {
+            if (count.get(0) == batch.size()) {
+                return Flux.fromIterable(batch).map(due -> new Reply(due, Outcome.RENEWED));
+            }
+            return batch.size() == 1
+                    ? lostOrSkipped(batch)
+                    : connections.onDedicated(renewable(batch)).flatMapMany(rows -> again(batch, rows));
+        });
     }
 
-    private Mono<Set<Renewal>> withoutLost(List<Renewal> batch, List<Integer> rows) {
-        List<Renewal> rest =
-                rows.stream().filter(index -> index >= 0).map(batch::get).toList();
-        if (rows.size() != batch.size() || rest.size() == batch.size()) {
-            return Mono.error(new LockBackendException(
-                    batch.get(0).name(),
-                    LockBackendException.Kind.UNKNOWN,
-                    "a lock changed its holder during the renewal",
-                    null));
+    /** Halves a batch in which no row is locked any more, so that each round has fewer leases. */
+    private Flux<Reply> again(List<Renewal> batch, List<Renewal> renewable) {
+        if (renewable.size() == batch.size()) {
+            int half = batch.size() / 2;
+            return renewTogether(batch.subList(0, half)).concatWith(renewTogether(batch.subList(half, batch.size())));
         }
-        return renewed(rest);
+        List<Renewal> others = new ArrayList<>(batch);
+        others.removeAll(new HashSet<>(renewable));
+        return renewTogether(renewable).concatWith(lostOrSkipped(others));
+    }
+
+    private Flux<Reply> lostOrSkipped(List<Renewal> batch) {
+        return connections.onDedicated(look(batch)).flatMapIterable(replies -> replies);
+    }
+
+    @Override
+    protected Mono<Boolean> waitingForItsRow(Renewal due) {
+        List<Renewal> one = List.of(due);
+        return connections
+                .onlyRow(update(due(one), one))
+                .flatMap(count -> count == 1 ? Mono.just(true) : requireLost(one));
+    }
+
+    private Mono<Boolean> requireLost(List<Renewal> one) {
+        return connections
+                .onlyRow(look(one))
+                .flatMap(reply -> reply.outcome() == Outcome.LOST
+                        ? Mono.just(false)
+                        : Mono.error(new LockBackendException(
+                                reply.due().name(),
+                                LockBackendException.Kind.UNKNOWN,
+                                "a lock changed its holder during the renewal",
+                                null)));
     }
 
     /** The order of the join is fixed, because a scan of the table would wait for the rows of other locks. */
-    private MySqlCall<Long> update(List<Renewal> batch) {
+    private MySqlCall<Long> update(String due, List<Renewal> batch) {
         List<Object> parameters = parameters(batch);
         parameters.add(doorbell.client());
-        String sql = UNCHECKED + "UPDATE " + due(batch) + " STRAIGHT_JOIN " + table + " SET " + assignments + " WHERE "
+        String sql = UNCHECKED + "UPDATE " + due + " STRAIGHT_JOIN " + table + " SET " + assignments + " WHERE "
                 + running + " AND " + WRITABLE;
         return MySqlCall.count(batch.get(0).name(), sql, parameters);
     }
 
-    /** Emits the index of each running lease, and -1 for each lost one. A replica's answer would be out of date. */
-    private MySqlCall<Integer> query(List<Renewal> batch) {
-        String sql = "SELECT " + WRITABLE + ", IF(" + running + ", due.number, -1) FROM " + due(batch) + " LEFT JOIN "
+    /** Emits the running leases whose rows no other session has locked. */
+    private MySqlCall<Renewal> renewable(List<Renewal> batch) {
+        String sql = "SELECT due.number FROM " + due(batch) + " STRAIGHT_JOIN " + table + " WHERE " + running + " AND "
+                + WRITABLE + " FOR UPDATE SKIP LOCKED";
+        return MySqlCall.rows(
+                batch.get(0).name(), sql, parameters(batch), row -> batch.get(Math.toIntExact(number(row, 0))));
+    }
+
+    /** Tells for each unrenewed lease whether it still runs. A replica's answer would be out of date. */
+    private MySqlCall<Reply> look(List<Renewal> batch) {
+        String sql = "SELECT " + WRITABLE + ", due.number, IF(" + running + ", 1, 0) FROM " + due(batch) + " LEFT JOIN "
                 + table;
         return MySqlCall.rows(batch.get(0).name(), sql, parameters(batch), row -> {
             if (number(row, 0) == 0) {
                 throw MySqlErrors.readOnly();
             }
-            return Math.toIntExact(number(row, 1));
+            return new Reply(
+                    batch.get(Math.toIntExact(number(row, 1))), number(row, 2) == 1 ? Outcome.SKIPPED : Outcome.LOST);
         });
     }
 

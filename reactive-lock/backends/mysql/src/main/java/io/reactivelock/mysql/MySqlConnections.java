@@ -3,8 +3,11 @@ package io.reactivelock.mysql;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
+import io.reactivelock.Holder;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BackendConnections;
+import io.reactivelock.sql.internal.Claims;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
@@ -40,8 +43,17 @@ final class MySqlConnections extends BackendConnections {
 
     /** Sends a call on the pool, and emits its first row. A reply without a row has an unknown outcome. */
     <T> Mono<T> onlyRow(MySqlCall<T> call) {
-        return onPool(call)
-                .flatMap(rows -> rows.isEmpty() ? Mono.error(MySqlErrors.noRow(call.what())) : Mono.just(rows.get(0)));
+        return onlyRow(call, onPool(call));
+    }
+
+    /** Sends an attempt, and emits its row. Only an attempt that joins the queue can have to confirm a hand-off. */
+    Mono<AttemptResult> attempt(Claims claims, Holder holder, MySqlCall<AttemptResult> call, boolean joinsQueue) {
+        return onlyRow(call, joinsQueue ? claims.enqueue(holder, call, () -> call) : onPool(call));
+    }
+
+    private static <T> Mono<T> onlyRow(MySqlCall<T> call, Mono<List<T>> reply) {
+        return reply.flatMap(
+                rows -> rows.isEmpty() ? Mono.error(MySqlErrors.noRow(call.what())) : Mono.just(rows.get(0)));
     }
 
     @Override

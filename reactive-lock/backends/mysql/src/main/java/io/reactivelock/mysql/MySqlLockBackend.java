@@ -15,6 +15,7 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.Claims;
 import io.reactivelock.sql.internal.RecentNames;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
@@ -60,6 +61,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     private final boolean polls;
     private final MySqlSchema schema;
     private final MySqlConnections connections;
+    private final Claims claims;
     private final Doorbell doorbell;
     private final BatchRenewal renewal;
 
@@ -76,6 +78,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
         this.polls = polls;
         this.schema = new MySqlSchema(pool, times.replyTimeout());
         this.connections = new MySqlConnections(pool, direct, times.replyTimeout());
+        this.claims = new Claims(connections, times.claimTime());
         this.doorbell = new Doorbell(direct, times, polls);
         this.renewal = new BatchRenewal(connections, doorbell, "reactive_lock", "held_until", "TRUE");
     }
@@ -126,8 +129,8 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     }
 
     /**
-     * Sets how long a statement waits for a connection and the reply. A connection that has not replied by then is
-     * closed.
+     * Sets how long a statement waits for a connection, and then for the reply. A connection that has not replied
+     * within this time is closed.
      *
      * <p>Choose less than a third of your lease times, so that a renewal on a lost connection is retried in time.
      *
@@ -219,8 +222,11 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     private Mono<AttemptResult> acquire(AcquireCommand command, Duration checkInterval) {
         Duration claimTime = times.claimTimeFor(command.leaseTime());
+        MySqlCall<AttemptResult> call =
+                LockCalls.acquire(command, doorbell.heardIn(checkInterval), doorbell.client(), claimTime);
         return connections
-                .onlyRow(LockCalls.acquire(command, doorbell.heardIn(checkInterval), doorbell.client(), claimTime))
+                .attempt(claims, command.holder(), call, !checkInterval.isZero())
+                .doOnError(e -> contended.add(command.name())) // the next attempt may have to confirm a hand-off
                 .doOnNext(result -> {
                     if (!(result instanceof AttemptResult.Granted grant) || grant.contended()) {
                         contended.add(command.name());
@@ -265,7 +271,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Flux<WaitSignal> signals() {
-        return doorbell.signals();
+        return doorbell.signals().doOnNext(claims::heard);
     }
 
     @Override
@@ -280,7 +286,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new MySqlPermits(this, connections, doorbell, times));
+        return Optional.of(new MySqlPermits(this, connections, claims, doorbell, times));
     }
 
     @Override

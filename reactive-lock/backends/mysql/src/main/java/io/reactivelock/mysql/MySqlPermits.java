@@ -15,6 +15,7 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.Claims;
 import io.reactivelock.sql.internal.SqlPermits;
 import java.time.Duration;
 import java.util.List;
@@ -29,13 +30,16 @@ final class MySqlPermits extends SqlPermits {
     private static final String CLEAN = "CALL reactive_lock_permit_clean_1(?, ?)";
 
     private final MySqlConnections connections;
+    private final Claims claims;
     private final Doorbell doorbell;
     private final BackendTimes times;
     private final BatchRenewal renewal;
 
-    MySqlPermits(LockBackend locks, MySqlConnections connections, Doorbell doorbell, BackendTimes times) {
+    MySqlPermits(
+            LockBackend locks, MySqlConnections connections, Claims claims, Doorbell doorbell, BackendTimes times) {
         super(locks);
         this.connections = connections;
+        this.claims = claims;
         this.doorbell = doorbell;
         this.times = times;
         this.renewal =
@@ -65,8 +69,9 @@ final class MySqlPermits extends SqlPermits {
                             command.tokenAbove(),
                             command.permits().count(),
                             command.permits().limit());
-                    return connections.onlyRow(MySqlCall.rows(
-                            command.name(), ACQUIRE, parameters, row -> LockCalls.attempt(row, command.leaseTime())));
+                    MySqlCall<AttemptResult> call = MySqlCall.rows(
+                            command.name(), ACQUIRE, parameters, row -> LockCalls.attempt(row, command.leaseTime()));
+                    return connections.attempt(claims, command.holder(), call, !checkInterval.isZero());
                 })
                 .doOnNext(reply -> doorbell.demand.attempted(command.holder(), reply));
     }
@@ -86,7 +91,7 @@ final class MySqlPermits extends SqlPermits {
 
     @Override
     public Flux<WaitSignal> signals() {
-        return doorbell.signals();
+        return doorbell.signals().doOnNext(claims::heard);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
+import io.reactivelock.testservers.SharedFateContract;
 import io.reactivelock.testservers.TcpProxy;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -50,7 +51,8 @@ class MySqlOutcomesTest {
     }
 
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-    abstract static class Outcomes implements LostReplyContract, RestartContract, LockedTablesContract {
+    abstract static class Outcomes
+            implements LostReplyContract, RestartContract, LockedTablesContract, SharedFateContract {
         private final MySqlServer server;
         private final Function<MySqlDatabase, String> driver;
         private MySqlFixture fixture;
@@ -118,6 +120,23 @@ class MySqlOutcomesTest {
         public LockBackend impatientBackend(Duration replyTimeout) {
             return MySqlLockBackend.create(fixture.pool(fixture.factory(fixture.database), 10))
                     .replyTimeout(replyTimeout);
+        }
+
+        @Override
+        public LockBackend backendOnSmallPool(Duration claimTime) {
+            return MySqlLockBackend.create(fixture.pool(fixture.factory(fixture.database), 2))
+                    .claimTime(claimTime)
+                    .replyTimeout(PATIENCE.multipliedBy(2));
+        }
+
+        @Override
+        public AutoCloseable lockRows(String query) throws SQLException {
+            Connection session = fixture.database.connect();
+            session.setAutoCommit(false);
+            try (Statement statement = session.createStatement()) {
+                statement.execute(query);
+            }
+            return session;
         }
 
         @Override

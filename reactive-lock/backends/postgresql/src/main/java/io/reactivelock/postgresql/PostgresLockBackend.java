@@ -14,14 +14,13 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.Claims;
 import io.reactivelock.sql.internal.RecentNames;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +69,8 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     private final String channel;
     private final PostgresConnections connections;
     private final PostgresSignals signals;
+    private final Claims claims;
+    private final PostgresRenewal renewal;
 
     /** The names that this client has recently released without waiters. Such a lock probably has a free row. */
     private final RecentNames freed = new RecentNames();
@@ -82,6 +83,8 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         this.connections = new PostgresConnections(
                 pool, direct == null ? PooledConnections.bare(pool) : direct, times.replyTimeout());
         this.signals = new PostgresSignals(connections, channel, direct != null, times.claimTime(), KEEP_ALIVE);
+        this.claims = new Claims(connections, times.claimTime());
+        this.renewal = new PostgresRenewal(connections, "reactive_lock_renew", "reactive_lock");
     }
 
     /**
@@ -127,7 +130,8 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     }
 
     /**
-     * Sets how long a call waits for a connection and the reply. A connection that has not replied by then is closed.
+     * Sets how long a call waits for a connection, and then for the reply. A connection that has not replied within
+     * this time is closed.
      *
      * <p>Choose less than a third of your lease times, so that a renewal on a lost connection is retried in time.
      *
@@ -177,26 +181,30 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return attempt(command, fence -> LockCalls.acquire(command, Duration.ZERO, "", Duration.ZERO, fence));
+        return attempt(command, fence -> call(LockCalls.acquire(command, Duration.ZERO, "", Duration.ZERO, fence)));
     }
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         Duration claimTime = times.claimTimeFor(command.leaseTime());
-        return attempt(command, fence -> LockCalls.acquire(command, heardIn(checkInterval), channel, claimTime, fence));
+        Function<@Nullable Object, SqlCall<AttemptResult>> call =
+                fence -> LockCalls.acquire(command, heardIn(checkInterval), channel, claimTime, fence);
+        // The dedicated connection may see another table of fences than the pool, so it advances none.
+        return attempt(command, fence -> claims.enqueue(command.holder(), call.apply(fence), () -> call.apply(null)));
     }
 
     /** Sends the general statement, unless the lock is probably free and the cheapest statement takes it. */
     private Mono<AttemptResult> attempt(
-            AcquireCommand command, Function<@Nullable Object, SqlCall<AttemptResult>> general) {
+            AcquireCommand command, Function<@Nullable Object, Mono<List<AttemptResult>>> general) {
         return Mono.deferContextual(context -> {
-            Object fence = fence(context);
-            if (freed.remove(command.name()) && LockCalls.isUsual(command)) {
-                return call(LockCalls.retake(command, fence))
-                        .flatMap(rows -> rows.isEmpty() ? onlyRow(general.apply(fence)) : Mono.just(rows.get(0)));
-            }
-            return onlyRow(general.apply(fence));
-        });
+                    Object fence = fence(context);
+                    if (freed.remove(command.name()) && LockCalls.isUsual(command)) {
+                        return call(LockCalls.retake(command, fence))
+                                .flatMap(rows -> rows.isEmpty() ? general.apply(fence) : Mono.just(rows));
+                    }
+                    return general.apply(fence);
+                })
+                .map(rows -> rows.get(0));
     }
 
     /**
@@ -214,23 +222,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        if (renewals.isEmpty()) {
-            return Flux.empty();
-        }
-        return results(renewals, connections.onDedicated(LockCalls.renew(renewals)));
-    }
-
-    static Flux<RenewalResult> results(List<Renewal> renewals, Mono<List<Holder>> goOn) {
-        return goOn.flatMapIterable(holders -> {
-            Set<Holder> renewed = new HashSet<>(holders);
-            return renewals.stream().map(due -> result(due, renewed)).toList();
-        });
-    }
-
-    private static RenewalResult result(Renewal due, Set<Holder> renewed) {
-        return renewed.contains(due.holder())
-                ? new RenewalResult.Renewed(due.holder(), due.leaseTime())
-                : new RenewalResult.Lost(due.holder());
+        return renewal.renew(renewals);
     }
 
     @Override
@@ -261,7 +253,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Flux<WaitSignal> signals() {
-        return signals.signals();
+        return signals.signals().doOnNext(claims::heard);
     }
 
     @Override
@@ -271,7 +263,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new PostgresPermits(this, connections, channel, times));
+        return Optional.of(new PostgresPermits(this, connections, claims, channel, times));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
+import io.reactivelock.sql.internal.Claims;
 import io.reactivelock.sql.internal.SqlPermits;
 import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
@@ -21,33 +22,43 @@ final class PostgresPermits extends SqlPermits {
     private static final String ACQUIRE =
             "SELECT reactive_lock_permit_acquire_2($1::pg_catalog.text, $2, $3, $4, $5::pg_catalog.text, $6, $7, $8, $9)";
     private static final String RELEASE = "SELECT reactive_lock_permit_release_2($1::pg_catalog.text, $2)";
-    private static final String RENEW =
-            "SELECT * FROM reactive_lock_permit_renew_2($1::pg_catalog.text[], $2::pg_catalog.uuid[], $3::pg_catalog.int8[])";
 
     private final PostgresLockBackend locks;
     private final PostgresConnections connections;
+    private final Claims claims;
+    private final PostgresRenewal renewal;
     private final String channel;
     private final BackendTimes times;
 
-    PostgresPermits(PostgresLockBackend locks, PostgresConnections connections, String channel, BackendTimes times) {
+    PostgresPermits(
+            PostgresLockBackend locks,
+            PostgresConnections connections,
+            Claims claims,
+            String channel,
+            BackendTimes times) {
         super(locks);
         this.locks = locks;
         this.connections = connections;
+        this.claims = claims;
+        this.renewal = new PostgresRenewal(connections, "reactive_lock_permit_renew_2", "reactive_lock_permit");
         this.channel = channel;
         this.times = times;
     }
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return acquire(command, Duration.ZERO);
+        return connections.onPool(acquire(command, Duration.ZERO)).map(rows -> rows.get(0));
     }
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
-        return Mono.defer(() -> acquire(command, locks.heardIn(checkInterval)));
+        return Mono.defer(() -> {
+            SqlCall<AttemptResult> call = acquire(command, locks.heardIn(checkInterval));
+            return claims.enqueue(command.holder(), call, () -> call).map(rows -> rows.get(0));
+        });
     }
 
-    private Mono<AttemptResult> acquire(AcquireCommand command, Duration checkInterval) {
+    private SqlCall<AttemptResult> acquire(AcquireCommand command, Duration checkInterval) {
         Duration claim = times.claimTimeFor(command.leaseTime());
         List<Object> parameters = List.of(
                 command.name(),
@@ -59,20 +70,16 @@ final class PostgresPermits extends SqlPermits {
                 command.tokenAbove(),
                 command.permits().count(),
                 command.permits().limit());
-        return connections
-                .onPool(new SqlCall<>(
-                        command.name(),
-                        ACQUIRE,
-                        parameters,
-                        row -> LockCalls.attempt(SqlValues.value(row, 0, Long[].class), command.leaseTime(), null)))
-                .map(rows -> rows.get(0));
+        return new SqlCall<>(
+                command.name(),
+                ACQUIRE,
+                parameters,
+                row -> LockCalls.attempt(SqlValues.value(row, 0, Long[].class), command.leaseTime(), null));
     }
 
     @Override
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return renewals.isEmpty()
-                ? Flux.empty()
-                : PostgresLockBackend.results(renewals, connections.onDedicated(LockCalls.renew(RENEW, renewals)));
+        return renewal.renew(renewals);
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.reactivelock.testservers.LostReplyContract;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
+import io.reactivelock.testservers.SharedFateContract;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ import reactor.core.publisher.Mono;
 
 /** Tests lost replies, a restart and a backup on a server that only this class uses. */
 @Tag("full")
-class PostgresOutcomesTest implements LostReplyContract, RestartContract, LockedTablesContract {
+class PostgresOutcomesTest implements LostReplyContract, RestartContract, LockedTablesContract, SharedFateContract {
     private static PostgresServer server;
 
     private final PostgresFixture fixture = new PostgresFixture(server);
@@ -98,10 +99,21 @@ class PostgresOutcomesTest implements LostReplyContract, RestartContract, Locked
     }
 
     @Override
+    public LockBackend backendOnSmallPool(Duration claimTime) {
+        ConnectionPool pool = PostgresFixture.pool(fixture.factory(), 2);
+        pools.add(pool);
+        return PostgresLockBackend.create(pool).claimTime(claimTime).replyTimeout(PATIENCE.multipliedBy(2));
+    }
+
+    @Override
     public AutoCloseable lockTables() {
+        return lockRows("LOCK TABLE reactive_lock IN SHARE MODE");
+    }
+
+    @Override
+    public AutoCloseable lockRows(String query) {
         Connection backup = get(Mono.from(fixture.factory().create()));
-        Flux.from(backup.createStatement("BEGIN; LOCK TABLE reactive_lock IN SHARE MODE")
-                        .execute())
+        Flux.from(backup.createStatement("BEGIN; " + query).execute())
                 .flatMap(Result::getRowsUpdated)
                 .blockLast(PATIENCE);
         return () -> Mono.from(backup.close()).block(PATIENCE);

@@ -5,6 +5,7 @@ import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import io.lettuce.core.RedisURI;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.LostReplyContract;
+import io.reactivelock.testservers.OverloadContract;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 
 @Tag("full")
-class RedisLostReplyTest implements LostReplyContract, RestartContract {
+class RedisLostReplyTest implements LostReplyContract, RestartContract, OverloadContract {
     private RedisServer server;
     private RedisFixture fixture;
     private TcpProxy proxy;

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -58,6 +59,8 @@ public final class SqlServerLockBackend implements LockBackend {
 
     /** Each renewal has three parameters, and the server accepts 2,100 per statement. */
     private static final int RENEWALS_AT_A_TIME = 500;
+
+    private static final int SINGLE_RENEWALS_AT_A_TIME = 4;
 
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
@@ -123,7 +126,21 @@ public final class SqlServerLockBackend implements LockBackend {
 
     @Override
     public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return Flux.fromIterable(renewals).buffer(RENEWALS_AT_A_TIME).concatMapDelayError(this::renewTogether);
+        return Flux.fromIterable(renewals).buffer(RENEWALS_AT_A_TIME).concatMapDelayError(this::renewBatch);
+    }
+
+    /**
+     * One locked row fails the whole statement. Each lease then gets its own, so that it shares no other's fate. Some run
+     * at once, because one of them will wait for that row again. (B8)
+     */
+    private Flux<RenewalResult> renewBatch(List<Renewal> due) {
+        return renewTogether(due)
+                .onErrorResume(
+                        e -> due.size() > 1 && SqlServerFailure.isLockTimeout(e.getCause()),
+                        e -> Flux.fromIterable(due)
+                                .flatMapDelayError(one -> renewTogether(List.of(one)), SINGLE_RENEWALS_AT_A_TIME, 1)
+                                .onErrorMap(
+                                        all -> Exceptions.unwrapMultiple(all).get(0)));
     }
 
     private Flux<RenewalResult> renewTogether(List<Renewal> due) {

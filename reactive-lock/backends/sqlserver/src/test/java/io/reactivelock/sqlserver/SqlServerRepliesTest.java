@@ -12,6 +12,8 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.MovedEndpointContract;
 import io.reactivelock.testservers.ScriptedSqlServer;
 import io.reactivelock.testservers.ScriptedSqlServer.Exchange;
@@ -125,6 +127,25 @@ class SqlServerRepliesTest implements MovedEndpointContract {
 
         script = exchange -> exchange.error(229, 14);
         fails(backend.forgetUnused("order:", Duration.ZERO), Kind.PERMANENT);
+    }
+
+    @Test
+    @DisplayName("B8: renews the other leases of a batch that a locked row has failed")
+    void renewsBesideALockedRow() {
+        Renewal slow = new Renewal("slow", newHolder(), PATIENCE);
+        Renewal other = new Renewal("other", newHolder(), PATIENCE);
+        script = exchange -> {
+            if (new String(exchange.parameter("@name0"), UTF_8).equals(slow.name())) {
+                exchange.error(1222, 16);
+            } else {
+                exchange.row((Object) exchange.parameter("@holder0"));
+            }
+        };
+        List<RenewalResult> results = new CopyOnWriteArrayList<>();
+
+        fails(backend.renew(List.of(slow, other)).doOnNext(results::add).then(), Kind.TRANSIENT);
+
+        assertThat(results).containsExactly(new RenewalResult.Renewed(other.holder(), PATIENCE));
     }
 
     private void failsWith(Map<Integer, Integer> severities, Kind kind) {

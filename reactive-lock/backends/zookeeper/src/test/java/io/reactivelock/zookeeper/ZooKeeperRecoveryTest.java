@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.LostReplyContract;
+import io.reactivelock.testservers.OverloadContract;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -30,7 +31,7 @@ import reactor.core.publisher.Mono;
 /** Tests lost replies and restarts. Each test has its own server. */
 @Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
-class ZooKeeperRecoveryTest implements LostReplyContract, RestartContract {
+class ZooKeeperRecoveryTest implements LostReplyContract, RestartContract, OverloadContract {
     private final ZooKeeperEnsemble server = ZooKeeperEnsemble.start(1);
     private final URI address = URI.create("tcp://" + server.connectString());
     private final TcpProxy proxy = TcpProxy.to(address.getHost(), address.getPort());

@@ -62,10 +62,7 @@ public abstract class BackendConnections {
     public final <T> Mono<List<T>> onPool(BackendCall<T> call) {
         Mono<List<T>> attempt =
                 lender.lendWithDeadline(borrowed -> on(borrowed, call), this::examine, this::interruptInTurn);
-        return translated(call.what(), Mono.defer(() -> {
-            long start = timeouts.now();
-            return attempt.onErrorResume(this::isLost, lost -> again(attempt, lost, start));
-        }));
+        return translated(call.what(), attempt.onErrorResume(this::isLost, lost -> again(attempt, lost)));
     }
 
     /**
@@ -95,9 +92,9 @@ public abstract class BackendConnections {
     }
 
     /** A refusal of the repeat says nothing about the first request, so each failure is an unknown outcome. (A4) */
-    private <T> Mono<T> again(Mono<T> attempt, Throwable lost, long start) {
+    private <T> Mono<T> again(Mono<T> attempt, Throwable lost) {
         return attempt.retryWhen(Retry.max(Lender.MOST_DEAD).filter(this::isLost))
-                .timeout(replyTimeout().minusNanos(timeouts.now() - start))
+                .timeout(replyTimeout())
                 .onErrorMap(refusal -> {
                     IOException unknown = new IOException(lost.getMessage(), lost);
                     unknown.addSuppressed(refusal);

@@ -7,7 +7,7 @@ import java.time.Duration;
  * The settings of a lock backend that keeps its queue in a database, with their defaults and limits.
  *
  * @param claimTime the time that a waiter has to claim a hand-off
- * @param replyTimeout the time that a call waits for a connection and the reply
+ * @param replyTimeout the time that a call waits for a connection, and again for the reply
  */
 public record BackendTimes(Duration claimTime, Duration replyTimeout) {
     public static final BackendTimes DEFAULT = new BackendTimes(Duration.ofSeconds(1), Duration.ofSeconds(5));

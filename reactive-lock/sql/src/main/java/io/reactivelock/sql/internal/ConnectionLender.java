@@ -23,7 +23,7 @@ final class ConnectionLender extends Lender<BorrowedConnection> {
     }
 
     /**
-     * Lends a connection with one deadline for the wait and the work together. Work that misses the deadline loses its
+     * Lends a connection with one deadline for the wait, and another for the work. Work that misses its deadline loses its
      * connection, and the call fails with a {@code TimeoutException}.
      *
      * @param interrupt ends the statement of that connection on the server; must not fail

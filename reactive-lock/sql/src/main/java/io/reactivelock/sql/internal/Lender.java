@@ -80,7 +80,8 @@ public class Lender<B extends Borrowed> {
     }
 
     /**
-     * @param abort makes the deadline cover the work too, and ends the session of work that misses it
+     * @param abort gives the work a deadline of its own, and ends the session of work that misses it. That deadline
+     *     starts with the work. If the wait counted, a long queue would end healthy sessions, and so grow for ever. (G15)
      */
     final <T> Mono<T> lend(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort) {
         return Mono.create(sink -> new Loan<>(work, abort, sink).start());
@@ -99,6 +100,15 @@ public class Lender<B extends Borrowed> {
         private final MonoSink<T> sink;
         private final Context context;
         private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
+
+        /** The wait for the reply. The loan itself is the wait for the connection. */
+        private final ReplyTimeouts.Wait reply = new ReplyTimeouts.Wait() {
+            @Override
+            protected void expired() {
+                abortWork();
+            }
+        };
+
         private volatile @Nullable B borrowed;
         private volatile Mono<Void> aborted = Mono.empty();
         private @Nullable T value;
@@ -138,8 +148,9 @@ public class Lender<B extends Borrowed> {
                 lent.giveBack(context, () -> {});
                 return;
             }
-            if (abort == null) {
-                connecting.end(this);
+            connecting.end(this);
+            if (abort != null) {
+                connecting.begin(reply);
             }
             Mono.defer(() -> work.apply(lent))
                     .subscribe(result -> value = result, e -> finish(lent, e), () -> finish(lent, null), context);
@@ -168,6 +179,9 @@ public class Lender<B extends Borrowed> {
         @Override
         protected void expired() {
             refused(null);
+        }
+
+        private void abortWork() {
             B silent = borrowed;
             if (abort == null || silent == null) {
                 return;
@@ -208,7 +222,7 @@ public class Lender<B extends Borrowed> {
             if (!state.compareAndSet(from, State.ENDED)) {
                 return false;
             }
-            connecting.end(this);
+            connecting.end(from == State.WAITING ? this : reply);
             return true;
         }
     }

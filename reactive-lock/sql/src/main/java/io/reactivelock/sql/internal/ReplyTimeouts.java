@@ -86,7 +86,7 @@ public final class ReplyTimeouts {
         return first;
     }
 
-    long now() {
+    private long now() {
         return scheduler.now(TimeUnit.NANOSECONDS);
     }
 

@@ -3,6 +3,7 @@ package io.reactivelock.sql.internal;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.R2dbcNonTransientResourceException;
 import io.r2dbc.spi.R2dbcTransientException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The kind of a SQL Server error, by its number. The driver classifies by severity, and reports a failover as a denied
@@ -18,6 +19,7 @@ public enum SqlServerFailure {
     /** The reply is missing, or the server ended the session. The statement may have committed. */
     UNKNOWN;
 
+    private static final int LOCK_TIMEOUT = 1222;
     private static final int DUPLICATE_KEY = 2627;
     private static final int DUPLICATE_INDEX_KEY = 2601;
     private static final int OBJECT_EXISTS = 2714;
@@ -31,7 +33,7 @@ public enum SqlServerFailure {
             case 921, 922, 927, 941, 952, 4060, 40613 -> NOT_PRIMARY; // database not open
             case 926, 954, 955, 956, 979, 982, 4221 -> NOT_PRIMARY; // suspect database, mirror, replica not ready
             case 6005 -> NOT_PRIMARY; // shutdown
-            case 1204, 1205, 1222, 3960 -> TRANSIENT; // locks, deadlock, snapshot conflict
+            case 1204, 1205, LOCK_TIMEOUT, 3960 -> TRANSIENT; // locks, deadlock, snapshot conflict
             case 10928, 10929, 10936, 40501, 49918, 49919, 49920 -> TRANSIENT; // limits of Azure SQL
             default -> bySeverity(failure);
         };
@@ -50,6 +52,10 @@ public enum SqlServerFailure {
 
     public static boolean isDuplicateKey(Throwable failure) {
         return number(failure) == DUPLICATE_KEY || number(failure) == DUPLICATE_INDEX_KEY;
+    }
+
+    public static boolean isLockTimeout(@Nullable Throwable failure) {
+        return failure != null && number(failure) == LOCK_TIMEOUT;
     }
 
     static boolean isDuplicateTable(Throwable failure) {

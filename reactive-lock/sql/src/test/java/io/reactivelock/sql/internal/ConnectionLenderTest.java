@@ -101,11 +101,13 @@ class ConnectionLenderTest {
     }
 
     @Test
-    @DisplayName("G10: one deadline covers the wait and the work, and closes the silent connection")
-    void sharesTheDeadline() {
+    @DisplayName("G10, G15: the work has its whole time after a long wait, and then loses its silent connection")
+    void startsTheDeadlineWithTheWork() {
         StepVerifier.create(lender.lendWithDeadline(borrowed -> reply.asMono(), closed -> Mono.empty()))
                 .then(() -> time.advanceTimeBy(LIMIT.minusSeconds(1)))
                 .then(() -> grant.tryEmitValue(pooled))
+                .then(() -> time.advanceTimeBy(LIMIT.minusSeconds(1)))
+                .then(() -> assertThat(events).isEmpty())
                 .then(() -> time.advanceTimeBy(Duration.ofSeconds(1)))
                 .expectError(TimeoutException.class)
                 .verify(PATIENCE);

@@ -30,8 +30,11 @@ record JdbcLockProperties(
                 PropertyRule.apply("reactive-lock.jdbc.claim-time", claimTime, () -> backend.claimTime(claimTime));
         JdbcLockBackend limited = PropertyRule.apply(
                 "reactive-lock.jdbc.reply-timeout", replyTimeout, () -> claiming.replyTimeout(replyTimeout));
-        JdbcLockBackend waking = PropertyRule.apply("reactive-lock.jdbc.polling", polling, () -> limited.polling(polling));
+        JdbcLockBackend waking =
+                PropertyRule.apply("reactive-lock.jdbc.polling", polling, () -> limited.polling(polling));
         Integer count = sessions;
-        return count == null ? waking : PropertyRule.apply("reactive-lock.jdbc.sessions", count, () -> waking.sessions(count));
+        return count == null
+                ? waking
+                : PropertyRule.apply("reactive-lock.jdbc.sessions", count, () -> waking.sessions(count));
     }
 }

@@ -12,8 +12,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param initializeSchema When to create the lock tables and functions. Defaults to 'reactive-lock.initialize-schema'.
  * @param claimTime Time that a waiter has to claim a lock after a hand-off, from 10 ms to 1 minute.
- * @param replyTimeout Maximum time that a call waits for a connection and its reply. Keep it below a third of the lease
- *     time.
+ * @param replyTimeout Maximum time that a call waits for a connection, and again for its reply. Keep it below a third
+ *     of the lease time.
  */
 @ConfigurationProperties("reactive-lock.postgresql")
 record PostgresLockProperties(

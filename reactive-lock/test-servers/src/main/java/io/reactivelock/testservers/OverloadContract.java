@@ -1,0 +1,63 @@
+package io.reactivelock.testservers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.spi.LockBackend;
+import java.time.Duration;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import reactor.util.Loggers;
+
+/**
+ * A contract test for a store that pauses under load. Implement this interface in a test class, and open the proxy and
+ * the backend before each test. The class inherits the test, which mostly waits and takes about a minute.
+ *
+ * <p>The proxy delays each reply, so that the backend's connections set its capacity, and not the machine. A backend
+ * that sends many requests on one connection has no such limit. Its capacity is then the rate of sixteen callers.
+ */
+public interface OverloadContract {
+    /** Returns the proxy between {@link #backend()} and its server. */
+    TcpProxy proxy();
+
+    /**
+     * Returns the backend under test, which connects only through the proxy. It should have its default timeouts, and a
+     * pool of at most eight connections. The contract calls this method once, and closes the result.
+     */
+    LockBackend backend();
+
+    /** Returns the number of connections that the backend may open from the pause to its recovery. Defaults to 50. */
+    default int mostLogins() {
+        return 50;
+    }
+
+    @Test
+    @Tag("nightly")
+    @DisplayName("G15: at 70 % of its capacity, a store is back at its rate within 30 s of a pause, with few logins")
+    default void recoversFromAPause() {
+        try (LockLoad load = new LockLoad(LockClient.create(backend()))) {
+            load.connect();
+            proxy().delayReplies(Duration.ofMillis(200));
+            double capacity = load.measureCapacity();
+            load.start(0.7 * capacity);
+            assertThat(load.awaitSteadyRate(Duration.ofMinutes(2)))
+                    .as("a steady rate before the pause")
+                    .isPresent();
+
+            long before = proxy().accepted();
+            proxy().holdReplies();
+            load.runFor(LockLoad.LONGER_THAN_ALL_TIMEOUTS);
+            proxy().releaseReplies();
+            var recovery = load.awaitSteadyRate(Duration.ofSeconds(30));
+            long logins = proxy().accepted() - before;
+            load.stop();
+            proxy().heal();
+
+            Loggers.getLogger(getClass())
+                    .info("Capacity: {} calls a second; recovery: {}; logins: {}", (int) capacity, recovery, logins);
+            assertThat(recovery).as("a steady rate after the pause").isPresent();
+            assertThat(logins).as("logins since the pause").isLessThanOrEqualTo(mostLogins());
+        }
+    }
+}
